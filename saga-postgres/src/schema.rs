@@ -51,6 +51,7 @@ const MIGRATIONS: &[(&str, &str)] = &[
     ("priority", concat!(include_str!("migrations/013/priority.sql"), include_str!("migrations/013/starts.sql"))),
     ("failing_runs", include_str!("migrations/014_failing_runs.sql")),
     ("start_keys", include_str!("migrations/015_start_keys.sql")),
+    ("purge_rules", include_str!("migrations/016_purge_rules.sql")),
 ];
 
 const NEWEST: u32 = MIGRATIONS.len() as u32;

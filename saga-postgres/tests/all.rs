@@ -45,6 +45,8 @@ mod restore;
 mod run_due;
 mod server_statistics;
 mod sql_functions;
+#[path = "../../tests/databases/sql_purge.rs"]
+mod sql_purge;
 mod start_keys;
 mod statement_costs;
 mod step_errors;

@@ -75,6 +75,18 @@ impl Database {
         self.pool.execute(AssertSqlSafe(statement.replace("saga_", "saga.saga_"))).await.unwrap();
     }
 
+    /// Runs the book's SQL for purging, on ended runs of any age, as a role that may not read the registers.
+    pub(crate) async fn purge_with_sql(&self) {
+        let purge = include_str!("queries/forget.sql").replace("'90 days'", "'-1 day'");
+        let role = "CREATE ROLE purger; GRANT USAGE ON SCHEMA saga TO purger;
+            GRANT SELECT, UPDATE, DELETE ON ALL TABLES IN SCHEMA saga TO purger;
+            REVOKE ALL ON saga.saga_registers FROM purger; SET ROLE purger";
+        let mut connection = self.pool.acquire().await.unwrap();
+        connection.execute(role).await.unwrap();
+        connection.execute(AssertSqlSafe(purge)).await.unwrap();
+        connection.execute("RESET ROLE; DROP OWNED BY purger; DROP ROLE purger").await.unwrap();
+    }
+
     pub(crate) async fn begin(&self) -> CallerTransaction {
         self.pool.begin().await.unwrap()
     }

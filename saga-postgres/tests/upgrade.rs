@@ -132,7 +132,7 @@ async fn old_writer(url: String, writer: usize, progress: Arc<Progress>) -> Dura
 #[allow(clippy::print_stdout, reason = "the book quotes the pause")]
 async fn old_workers_lose_nothing_during_an_upgrade_from_each_release() {
     let (entries, delay) = std::env::var("SAGA_UPGRADE_ROWS").map_or((2_000, 1.2), |rows| (rows.parse().unwrap(), 0.0));
-    for (release, migration, indexes) in [("0.1.0", 4, 2), ("0.1.1", 7, 1), ("0.1.2", 10, 1)] {
+    for (release, migration, indexes) in [("0.1.0", 4, 2), ("0.1.1", 7, 1), ("0.1.2", 10, 1), ("0.1.3", 15, 0)] {
         let cluster = Cluster::start().unwrap();
         let url = cluster.url();
         old_store(&url, migration, entries, delay).await;
@@ -151,11 +151,8 @@ async fn old_workers_lose_nothing_during_an_upgrade_from_each_release() {
         let acknowledged = i64::from(entries) + progress.commits().iter().sum::<i64>();
         assert_eq!(query_number(&url, "SELECT count(*) FROM saga.saga_journal").await, acknowledged);
         assert_eq!(query_number(&url, "SELECT sum(length)::bigint FROM saga.saga_runs").await, acknowledged);
-        assert_eq!(
-            query_number(&url, "SELECT last_value FROM builds").await,
-            indexes,
-            "no deadlock undid the long work"
-        );
+        let builds = query_number(&url, "SELECT CASE WHEN is_called THEN last_value ELSE 0 END FROM builds").await;
+        assert_eq!(builds, indexes, "no deadlock undid the long work");
         leased_run(&store, "new").await;
     }
 }

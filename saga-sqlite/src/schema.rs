@@ -29,6 +29,7 @@ const MIGRATIONS: Migrations = &[
     ("message_runs", include_str!("migrations/011_message_runs.sql")),
     ("priority", include_str!("migrations/012_priority.sql")),
     ("failing_runs", include_str!("migrations/013_failing_runs.sql")),
+    ("purge_rules", include_str!("migrations/014_purge_rules.sql")),
 ];
 
 pub(crate) const NEWEST: u32 = MIGRATIONS.len() as u32;

@@ -21,6 +21,8 @@ mod restored_keys;
 #[path = "../../tests/databases/run_due.rs"]
 mod run_due;
 mod schema_doc;
+#[path = "../../tests/databases/sql_purge.rs"]
+mod sql_purge;
 mod takeover;
 mod transactional;
 mod unreadable_rows;

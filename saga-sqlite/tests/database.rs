@@ -65,6 +65,12 @@ impl Database {
         self.file.sql().execute_batch(statement).unwrap();
     }
 
+    /// Runs the SQL of `SCHEMA.md` for purging, on ended runs of any age.
+    pub(crate) async fn purge_with_sql(&self) {
+        let purge = saga_sqlite::SCHEMA.split("```").find(|block| block.contains("DELETE FROM saga_runs")).unwrap();
+        self.change(&purge.trim_start_matches("sql").replace("- 90 * 86400", "+ 86400")).await;
+    }
+
     pub(crate) async fn begin(&self) -> CallerTransaction {
         // The transaction borrows its connection.
         Box::leak(Box::new(self.file.sql())).transaction_with_behavior(TransactionBehavior::Immediate).unwrap()

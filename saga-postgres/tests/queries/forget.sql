@@ -5,9 +5,6 @@ CREATE TEMPORARY TABLE old_runs ON COMMIT DROP AS
 SELECT run FROM saga.saga_runs r
 WHERE ended AND created < now() - interval '90 days' AND updated < now() - interval '90 days'
     AND saga.saga_is_removable(r)
-    -- Keeps the first turn of an open endless saga.
-    AND (saga.saga_open_turn_after(r) IS NULL
-        OR EXISTS (SELECT FROM saga.saga_journal e WHERE e.run = r.run AND e.sequence = 2 AND e.kind = 'turn_began'))
 ORDER BY created LIMIT 1000 FOR UPDATE SKIP LOCKED;
 -- Checks again: a discrepancy review may have opened before its run was locked.
 DELETE FROM saga.saga_runs r WHERE run = ANY(ARRAY(TABLE old_runs)) AND saga.saga_is_removable(r);
