@@ -14,14 +14,20 @@ pub(crate) fn json<T: DeserializeOwned>(body: &[u8]) -> serde_json::Result<T> {
 /// Encodes fields, and names nested ones as in `metadata[key]` and `items[0]`.
 pub(crate) fn form(fields: &(impl Serialize + ?Sized)) -> Result<String, String> {
     // Flat fields keep their order, which a `Value` would lose.
-    serde_urlencoded::to_string(fields)
-        .or_else(|_| nested_form(&serde_json::to_value(fields).map_err(|error| error.to_string())?))
+    if let Ok(flat) = serde_urlencoded::to_string(fields) {
+        return Ok(flat);
+    }
+    nested_form(&serde_json::to_value(fields).map_err(|error| error.to_string())?)
 }
 
 fn nested_form(fields: &Value) -> Result<String, String> {
     let mut flat = Vec::new();
     match fields {
-        Value::Object(fields) => fields.iter().for_each(|(name, value)| flatten(name.clone(), value, &mut flat)),
+        Value::Object(fields) => {
+            for (name, value) in fields {
+                flatten(name.clone(), value, &mut flat);
+            }
+        }
         Value::Array(pairs) => {
             for pair in pairs {
                 let Some([Value::String(name), value]) = pair.as_array().map(Vec::as_slice) else {
@@ -38,9 +44,15 @@ fn nested_form(fields: &Value) -> Result<String, String> {
 fn flatten<'a>(name: String, value: &'a Value, flat: &mut Vec<(String, &'a Value)>) {
     match value {
         Value::Null => {}
-        Value::Object(fields) => fields.iter().for_each(|(key, value)| flatten(format!("{name}[{key}]"), value, flat)),
+        Value::Object(fields) => {
+            for (field, value) in fields {
+                flatten(format!("{name}[{field}]"), value, flat);
+            }
+        }
         Value::Array(values) => {
-            values.iter().enumerate().for_each(|(index, value)| flatten(format!("{name}[{index}]"), value, flat));
+            for (index, value) in values.iter().enumerate() {
+                flatten(format!("{name}[{index}]"), value, flat);
+            }
         }
         _ => flat.push((name, value)),
     }

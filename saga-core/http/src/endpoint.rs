@@ -1,6 +1,6 @@
 //! The settings for one remote service.
 
-use crate::context::KeyStyle;
+use crate::key_style::KeyStyle;
 use crate::preset::Preset;
 use crate::response::Response;
 use crate::transport::Transport;
@@ -15,7 +15,7 @@ type Predicate = Arc<dyn Fn(&Response) -> bool + Send + Sync>;
 #[derive(Clone)]
 pub(crate) struct Endpoint {
     pub(crate) transport: Transport,
-    pub(crate) key: KeyStyle,
+    pub(crate) key_style: KeyStyle,
     pub(crate) classifier: Option<Classifier>,
     /// Recognizes the service's own 404 and 410 responses.
     pub(crate) not_found: Option<Predicate>,
@@ -24,6 +24,6 @@ pub(crate) struct Endpoint {
 
 impl Endpoint {
     pub(crate) fn new(transport: Transport) -> Endpoint {
-        Endpoint { transport, key: KeyStyle::default(), classifier: None, not_found: None, preset: None }
+        Endpoint { transport, key_style: KeyStyle::default(), classifier: None, not_found: None, preset: None }
     }
 }

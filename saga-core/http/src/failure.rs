@@ -69,6 +69,7 @@ struct Details {
     /// Whether the failed request is the only one of its attempt that may have taken effect.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_only_doubt: bool,
+    /// Whether the step's code has set the class, as its reading of the service's answer.
     #[serde(skip)]
     explicit: Unstored<bool>,
 }
@@ -78,7 +79,7 @@ struct Details {
 pub(crate) struct Overrides {
     pub(crate) class: Option<Class>,
     /// Whether a 404 or 410 response is the service's own.
-    pub(crate) is_own: Option<bool>,
+    pub(crate) is_own_not_found: Option<bool>,
 }
 
 impl HttpFailure {
@@ -149,13 +150,12 @@ impl HttpFailure {
     }
 
     fn new(class: Class, code: Option<&str>, message: String) -> HttpFailure {
-        let (code, body) = (code.map(str::to_owned), String::new());
         HttpFailure(Box::new(Details {
             class,
             message,
-            code,
+            code: code.map(str::to_owned),
             status: None,
-            body,
+            body: String::new(),
             reference: None,
             retry_after: None,
             is_not_found: false,
@@ -172,23 +172,30 @@ impl HttpFailure {
         headers: &HeaderMap,
         body: &[u8],
     ) -> Option<HttpFailure> {
-        let is_own = not_found::has_status(status)
-            .then(|| overrides.is_own.unwrap_or_else(|| !not_found::is_from_proxy(headers, body)));
-        // A proxy may have forwarded the request, and then have failed to find its own error page.
-        let of_proxy = (is_own == Some(false)).then_some(Class::Unknown);
-        let grpc = grpc::error(headers, body).filter(|_| status.is_success());
-        let class = overrides
-            .class
-            .or(of_proxy)
-            .or(grpc.map(grpc::class))
-            .or_else(|| status::classify(status, headers, body))?;
+        let says_not_found = not_found::has_status(status);
+        let is_own_not_found =
+            says_not_found && overrides.is_own_not_found.unwrap_or_else(|| !not_found::is_from_proxy(headers, body));
+        let is_foreign_not_found = says_not_found && !is_own_not_found;
+        let grpc = if status.is_success() { grpc::error(headers, body) } else { None };
+
+        let class = if let Some(class) = overrides.class {
+            class
+        } else if is_foreign_not_found {
+            // A proxy may have forwarded the request, and then have failed to find its own error page.
+            Class::Unknown
+        } else if let Some(code) = grpc {
+            grpc::class(code)
+        } else {
+            status::classify(status, headers, body)?
+        };
+
         let mut failure = HttpFailure::of_response(class, request, status, headers, body);
-        failure.0.is_not_found = (is_own == Some(true) || grpc == Some(grpc::NOT_FOUND)) && class == Class::Refused;
+        failure.0.is_not_found = class == Class::Refused && (is_own_not_found || grpc == Some(grpc::NOT_FOUND));
         if let Some(code) = grpc {
             failure.0.message = format!("{request} returned the gRPC status {code}");
             failure.0.code = Some(format!("grpc_{code}"));
         }
-        if of_proxy.is_some() {
+        if is_foreign_not_found {
             failure.0.message +=
                 " (this may be a proxy's response; describe the service's own with `RemoteBuilder::not_found`)";
         }
@@ -196,10 +203,12 @@ impl HttpFailure {
     }
 
     fn of_response(class: Class, request: &str, status: StatusCode, headers: &HeaderMap, body: &[u8]) -> HttpFailure {
-        let hint = match status {
-            _ if status::is_unauthorized(status, body) => " (check this application's credentials and permissions)",
-            _ if status.is_redirection() => " (redirects are not followed)",
-            _ => "",
+        let hint = if status::is_unauthorized(status, body) {
+            " (check this application's credentials and permissions)"
+        } else if status.is_redirection() {
+            " (redirects are not followed)"
+        } else {
+            ""
         };
         let body = body.get(..MAX_BODY).unwrap_or(body);
         let reason = status::reason(body).map(|reason| format!(": {reason}")).unwrap_or_default();
@@ -293,7 +302,8 @@ impl HttpFailure {
         self
     }
 
-    /// Lets [`HttpFailure::with_class`] remove the doubt about this request.
+    /// Marks the failed request as the only one of its attempt that may have taken effect. If a step then reads a
+    /// decline from a 500 response, [`HttpFailure::with_class`] removes all doubt about the attempt.
     pub(crate) fn into_only_doubt(mut self) -> HttpFailure {
         self.0.is_only_doubt = true;
         self
@@ -310,12 +320,14 @@ impl HttpFailure {
 
     /// Returns whether a step can read from this failure that the service has declined its effect.
     pub(crate) fn may_be_a_decline(&self) -> bool {
-        match (self.0.class, self.0.status) {
-            (_, None) | (Class::Transient, _) => false,
-            (Class::Refused, _) => true,
-            _ if self.is_unanswered() => false,
-            // SOAP services decline with 500, but a server error says nothing about another request.
-            (_, Some(status)) => status < 500 || self.0.is_only_doubt,
+        let Some(status) = self.0.status else { return false };
+        match self.0.class {
+            Class::Transient => false,
+            Class::Refused => true,
+            Class::Unknown if self.is_unanswered() => false,
+            // A SOAP service declines a write with 500. But if a lookup or a second write gets a server error, that
+            // says nothing about the first write.
+            Class::Unknown => status < 500 || self.0.is_only_doubt,
         }
     }
 
@@ -369,8 +381,9 @@ impl From<reqwest::Error> for HttpFailure {
     fn from(error: reqwest::Error) -> HttpFailure {
         let describe = |url: &reqwest::Url| format!("the request to {}{}", url.host_str().unwrap_or(""), url.path());
         let request = error.url().map_or_else(|| "the request".to_owned(), describe);
-        let (error, headers) = (error.without_url(), HeaderMap::new());
+        let error = error.without_url();
         if let Some(status) = error.status() {
+            let headers = HeaderMap::new();
             let class = status::classify(status, &headers, &[]).unwrap_or(Class::Unknown);
             HttpFailure::of_response(class, &request, status, &headers, &[])
         } else if error.is_builder() {

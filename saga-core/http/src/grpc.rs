@@ -17,17 +17,27 @@ const TRAILERS: u8 = 0x80;
 
 /// Returns the status of a failed call. A gRPC response without a status is incomplete, and so counts as `UNKNOWN`.
 pub(crate) fn error(headers: &HeaderMap, body: &[u8]) -> Option<u8> {
-    let code = match headers.get(STATUS) {
-        Some(value) => value.to_str().ok().and_then(|text| text.parse().ok()),
-        None if headers.get(CONTENT_TYPE)?.as_bytes().strip_prefix(b"application/grpc")?.starts_with(b"-web-text") => {
-            // Each chunk of the text can have its own padding.
-            let mut frames = Vec::new();
-            let decoded = body.chunks(4).try_for_each(|group| BASE64_STANDARD.decode_vec(group, &mut frames));
-            decoded.ok().and_then(|()| status_in_frames(&frames))
-        }
-        None => status_in_frames(body),
+    let code = if let Some(value) = headers.get(STATUS) {
+        value.to_str().ok().and_then(|text| text.parse().ok())
+    } else {
+        // A response with another content type is not gRPC.
+        let variant = headers.get(CONTENT_TYPE)?.as_bytes().strip_prefix(b"application/grpc")?;
+        if variant.starts_with(b"-web-text") { status_in_base64(body) } else { status_in_frames(body) }
     };
-    Some(code.unwrap_or(UNKNOWN)).filter(|code| *code != OK)
+    match code {
+        Some(OK) => None,
+        Some(code) => Some(code),
+        None => Some(UNKNOWN),
+    }
+}
+
+fn status_in_base64(text: &[u8]) -> Option<u8> {
+    let mut frames = Vec::new();
+    // Each chunk of the stream can have its own padding, so the text cannot be decoded as a whole.
+    for group in text.chunks(4) {
+        BASE64_STANDARD.decode_vec(group, &mut frames).ok()?;
+    }
+    status_in_frames(&frames)
 }
 
 fn status_in_frames(mut frames: &[u8]) -> Option<u8> {

@@ -3,9 +3,15 @@
 //! This crate is internal: its API can change in any release. Use `typed_sagas::http`, which re-exports the stable
 //! part.
 //!
-//! A [`Request`] gets its headers from the step's `context`. `exchange` passes it to a `transport`, or to the simulator
-//! through [`intercept`]. `status` classifies the response, and `failure` describes it.
+//! `exchange` takes a [`Request`] through these stages:
+//!
+//! 1. `key_style` chooses its idempotency key, and `context` adds the other headers of its attempt.
+//! 2. `key_guards` stops it if that key would do harm. `retries` compares it with the writes of earlier attempts.
+//! 3. A `transport` sends it, or the simulator receives it through [`intercept`].
+//! 4. `classification` turns the response into a success or an [`HttpFailure`], by its `status` or by a [`Preset`].
+//! 5. `evidence` logs what that result proves, so that the engine can correct an outcome that asserts more.
 
+mod classification;
 mod context;
 mod digest;
 mod encoding;
@@ -17,9 +23,11 @@ mod findings;
 mod grpc;
 pub mod intercept;
 mod key_guards;
+mod key_style;
 mod keys;
 mod not_found;
 mod oauth;
+mod other_operation;
 mod preset;
 mod redirect;
 mod remote;

@@ -50,32 +50,51 @@ pub(crate) fn has_status(status: StatusCode) -> bool {
 
 /// Whether a 404 or 410 response looks like that of a proxy or a web server.
 pub(crate) fn is_from_proxy(headers: &HeaderMap, body: &[u8]) -> bool {
-    let header = |name| headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let start = String::from_utf8_lossy(body.get(..MAX_SEARCHED).unwrap_or(body));
-    let (text, lower) = (start.trim(), start.to_lowercase());
+    let lower_case = start.to_lowercase();
     // Cloud Foundry's router names its errors in a header.
-    if headers.contains_key("x-cf-routererror") || PROXY_TEXTS.iter().any(|known| lower.contains(known)) {
+    if headers.contains_key("x-cf-routererror") || PROXY_TEXTS.iter().any(|known| lower_case.contains(known)) {
         return true;
     }
+    let text = start.trim();
     if text.is_empty() {
-        let is_envoy = header("server").ends_with("envoy") && !headers.contains_key("x-envoy-upstream-service-time");
-        // The response to `HEAD` omits the page that would give a proxy away.
-        let omits_page = header("content-type").starts_with("text/") && header("content-length") != "0";
-        return is_envoy || omits_page;
+        is_empty_response_of_proxy(headers)
+    } else if let Ok(json) = serde_json::from_str(text) {
+        is_json_of_gateway(headers, &json)
+    } else if text.starts_with('<') {
+        header(headers, "content-type").starts_with("text/html")
+    } else {
+        blames_routing(&lower_case) || is_bare_status_of_proxy(headers, text)
     }
-    match serde_json::from_str::<Value>(text) {
-        Ok(json) => {
-            let is_aws = headers.contains_key("apigw-requestid") && json == json!({ "message": "Not Found" });
-            let is_azure = json == json!({ "statusCode": 404, "message": "Resource not found" });
-            is_aws || is_azure
-        }
-        Err(_) if text.starts_with('<') => header("content-type").starts_with("text/html"),
-        // The text only repeats the status, as Traefik's does. So does Express, which names itself in a header.
-        Err(_) => {
-            let repeats_status =
-                matches!(text, "Not Found" | "Gone") || matches!(text.get(..4), Some("404 " | "404:" | "410 "));
-            let blames_routing = lower.split([' ', ':', ',', '.', '\n']).any(|word| ROUTING_WORDS.contains(&word));
-            blames_routing || repeats_status && !headers.contains_key("x-powered-by")
-        }
-    }
+}
+
+fn is_empty_response_of_proxy(headers: &HeaderMap) -> bool {
+    // Envoy adds the upstream's time to each response that it only passes on.
+    let is_envoy =
+        header(headers, "server").ends_with("envoy") && !headers.contains_key("x-envoy-upstream-service-time");
+    // The response to `HEAD` omits the page that would give a proxy away.
+    let omits_page = header(headers, "content-type").starts_with("text/") && header(headers, "content-length") != "0";
+    is_envoy || omits_page
+}
+
+fn is_json_of_gateway(headers: &HeaderMap, json: &Value) -> bool {
+    let is_aws = headers.contains_key("apigw-requestid") && *json == json!({ "message": "Not Found" });
+    let is_azure = *json == json!({ "statusCode": 404, "message": "Resource not found" });
+    is_aws || is_azure
+}
+
+fn blames_routing(lower_case: &str) -> bool {
+    lower_case.split([' ', ':', ',', '.', '\n']).any(|word| ROUTING_WORDS.contains(&word))
+}
+
+/// Traefik's text only repeats the status. So does that of a service built on Express, which names itself in a header.
+fn is_bare_status_of_proxy(headers: &HeaderMap, text: &str) -> bool {
+    let repeats_status =
+        matches!(text, "Not Found" | "Gone") || matches!(text.get(..4), Some("404 " | "404:" | "410 "));
+    repeats_status && !headers.contains_key("x-powered-by")
+}
+
+/// Returns an empty text for a missing header.
+fn header<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
+    headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }

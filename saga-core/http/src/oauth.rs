@@ -16,9 +16,10 @@ pub(crate) fn is_token_request(request: &http::Request<Bytes>) -> bool {
 
 /// Returns whether the response grants an OAuth token, which differs each time and says nothing about the work.
 pub(crate) fn is_token_response(response: &http::Response<Bytes>) -> bool {
-    let body = Some(response.body()).filter(|body| body.len() <= MAX_TOKEN_RESPONSE);
-    let fields: BTreeMap<&str, IgnoredAny> =
-        body.and_then(|body| serde_json::from_slice(body).ok()).unwrap_or_default();
+    if response.body().len() > MAX_TOKEN_RESPONSE {
+        return false;
+    }
+    let Ok(fields) = serde_json::from_slice::<BTreeMap<&str, IgnoredAny>>(response.body()) else { return false };
     // A resource, such as an account, may have a token among its fields.
     let is_grant = fields.len() == 1 || fields.contains_key("token_type") || fields.contains_key("expires_in");
     is_grant && fields.contains_key("access_token")

@@ -8,6 +8,7 @@
 use bytes::Bytes;
 use std::sync::{Arc, Weak};
 
+/// Keeps the body alive for as long as the client has a handle to it.
 struct Owner(Arc<Bytes>);
 
 impl AsRef<[u8]> for Owner {
@@ -33,17 +34,18 @@ impl Watch {
         client: &reqwest::Client,
         request: reqwest::Request,
     ) -> (reqwest::Result<reqwest::Response>, bool) {
-        let (url, mut has_moved_on) = (request.url().clone(), false);
+        let url = request.url().clone();
+        let mut has_dropped_body_early = false;
         let mut pending = std::pin::pin!(client.execute(request));
         let result = std::future::poll_fn(|task| {
             let polled = pending.as_mut().poll(task);
-            has_moved_on |= polled.is_pending() && self.0.strong_count() == 0;
+            has_dropped_body_early |= polled.is_pending() && self.0.strong_count() == 0;
             polled
         })
         .await;
         // A client that follows no redirects need not keep the body. Only `Debug` shows its policy.
-        let is_redirected = has_moved_on && !format!("{client:?}").contains("Policy(None)")
-            || result.as_ref().is_ok_and(|response| *response.url() != url);
-        (result, is_redirected)
+        let has_moved_on = has_dropped_body_early && !format!("{client:?}").contains("Policy(None)");
+        let has_other_url = result.as_ref().is_ok_and(|response| *response.url() != url);
+        (result, has_moved_on || has_other_url)
     }
 }

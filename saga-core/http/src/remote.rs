@@ -100,8 +100,12 @@ fn parse_base(url: &str) -> Result<Uri, String> {
     let is_absolute = |uri: &Uri| {
         matches!(uri.scheme_str(), Some("http" | "https")) && uri.host().is_some_and(|host| !host.is_empty())
     };
-    let uri = url.parse().ok().filter(is_absolute).ok_or("expected a base URL such as `https://api.example.com/v1`")?;
-    let (authority, host) = (uri.authority().map_or("", |authority| authority.as_str()), uri.host().unwrap_or(""));
+    let uri = match url.parse() {
+        Ok(uri) if is_absolute(&uri) => uri,
+        _ => return Err("expected a base URL such as `https://api.example.com/v1`".to_owned()),
+    };
+    let authority = uri.authority().map_or("", |authority| authority.as_str());
+    let host = uri.host().unwrap_or("");
     if authority.contains('@') {
         Err("the base URL contains credentials: pass them to `basic_auth` instead".to_owned())
     } else if authority != host && uri.port().is_none() {
@@ -122,7 +126,8 @@ impl RemoteBuilder {
     /// Adds a header to every request, such as an API key.
     pub fn header(self, name: impl AsRef<str>, value: impl AsRef<str>) -> Self {
         RemoteBuilder(self.0.and_then(|mut remote| {
-            remote.headers.extend([request::header(name.as_ref(), value.as_ref())?]);
+            let (name, value) = request::header(name.as_ref(), value.as_ref())?;
+            remote.headers.append(name, value);
             Ok(remote)
         }))
     }
@@ -140,14 +145,14 @@ impl RemoteBuilder {
     /// Declares the header from which the service reads the idempotency key. The default is `Idempotency-Key`.
     pub fn key_header(self, name: impl AsRef<str>) -> Self {
         match request::header(name.as_ref(), "") {
-            Ok((name, _)) => self.change(|endpoint| endpoint.key.header = Some(name)),
+            Ok((name, _)) => self.change(|endpoint| endpoint.key_style.header = Some(name)),
             Err(problem) => RemoteBuilder(self.0.and(Err(problem))),
         }
     }
 
     /// Sends no idempotency key in a header, for a service that takes it in the body or the path.
     pub fn no_key_header(self) -> Self {
-        self.change(|endpoint| endpoint.key.header = None)
+        self.change(|endpoint| endpoint.key_style.header = None)
     }
 
     /// Sends the idempotency key in another form. The default, [`KeyForm::Long`], can exceed Adyen's limit of 64
@@ -155,12 +160,12 @@ impl RemoteBuilder {
     ///
     /// Checks and undos must name the effect in the same form, with `effect_key_in`.
     pub fn key_form(self, form: KeyForm) -> Self {
-        self.change(|endpoint| endpoint.key.form = form)
+        self.change(|endpoint| endpoint.key_style.form = form)
     }
 
     /// Sends the idempotency key in double quotes, as the IETF draft specifies. Stripe and Adyen expect no quotes.
     pub fn quoted_key(self) -> Self {
-        self.change(|endpoint| endpoint.key.is_quoted = true)
+        self.change(|endpoint| endpoint.key_style.is_quoted = true)
     }
 
     /// Applies the settings for a well-known service: its successes, its "not found", and how it takes keys.
@@ -190,7 +195,12 @@ impl RemoteBuilder {
         self.change(|endpoint| {
             let earlier = endpoint.classifier.take();
             endpoint.classifier = Some(Arc::new(move |response| {
-                earlier.as_ref().and_then(|earlier| earlier(response)).or_else(|| classify(response))
+                if let Some(earlier) = &earlier
+                    && let Some(class) = earlier(response)
+                {
+                    return Some(class);
+                }
+                classify(response)
             }));
         })
     }

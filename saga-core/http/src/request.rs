@@ -34,7 +34,10 @@ pub fn segment(value: impl fmt::Display) -> String {
 
 /// Rejects a path that contains a value which [`segment`] could not encode.
 pub(crate) fn segment_problem(path: &str) -> Option<String> {
-    path.contains(INVALID_SEGMENT).then(|| "a value in its path is empty, `.` or `..`, or contains NUL".to_owned())
+    if path.contains(INVALID_SEGMENT) {
+        return Some("a value in its path is empty, `.` or `..`, or contains NUL".to_owned());
+    }
+    None
 }
 
 /// A request to a [`Remote`](crate::Remote). Errors in building it are returned by [`Request::send`].
@@ -53,8 +56,8 @@ impl<'a> Request<'a> {
     pub(crate) fn new(endpoint: &'a Endpoint, method: Method, base: &str, path: &str, headers: HeaderMap) -> Self {
         // A request line must be ASCII. The empty set encodes all other characters.
         let url = utf8_percent_encode(&format!("{base}{path}"), &AsciiSet::EMPTY).to_string();
-        let (body, options) = (Bytes::new(), Options::default());
-        Request { endpoint, method, url, headers, body, options, problem: path_problem(path) }
+        let problem = path_problem(path);
+        Request { endpoint, method, url, headers, body: Bytes::new(), options: Options::default(), problem }
     }
 
     /// Appends parameters to the query string, encoded as in [`Request::form`].
@@ -131,13 +134,10 @@ impl<'a> Request<'a> {
     /// Fails unless the response has a 2xx status. [`HttpFailure`] lists the class of each failure.
     pub async fn send(self, cx: &impl HttpContext) -> Result<Response, HttpFailure> {
         let Request { endpoint, method, url, headers, body, options, problem } = self;
-        let mut request = http::Request::new(body);
-        (*request.method_mut(), *request.headers_mut()) = (method, headers);
-        let uri = problem.map_or_else(|| url.parse().map_err(|error| format!("its URL: {error}; {ENCODE}")), Err);
-        let request = uri.map_err(HttpFailure::invalid_request).map(|uri| {
-            *request.uri_mut() = uri;
-            request
-        });
+        let request = match problem {
+            Some(problem) => Err(HttpFailure::invalid_request(problem)),
+            None => assemble(method, &url, headers, body),
+        };
         endpoint.send(cx.attempt_view(), request, options).await
     }
 
@@ -154,11 +154,13 @@ impl<'a> Request<'a> {
         }
     }
 
-    /// Applies a value to the request, or remembers its error.
+    /// Applies a value to the request, or remembers its error if that is the first.
     fn with<T>(mut self, part: &str, value: Result<T, impl fmt::Display>, apply: impl FnOnce(&mut Self, T)) -> Self {
         match value {
             Ok(value) => apply(&mut self, value),
-            Err(error) => drop(self.problem.get_or_insert(format!("{part}: {error}"))),
+            Err(error) => {
+                self.problem.get_or_insert(format!("{part}: {error}"));
+            }
         }
         self
     }
@@ -178,6 +180,15 @@ impl fmt::Debug for Request<'_> {
 }
 
 const ENCODE: &str = "encode the values in a path with `http::segment`";
+
+fn assemble(method: Method, url: &str, headers: HeaderMap, body: Bytes) -> Result<http::Request<Bytes>, HttpFailure> {
+    let uri = url.parse().map_err(|error| HttpFailure::invalid_request(format!("its URL: {error}; {ENCODE}")))?;
+    let mut request = http::Request::new(body);
+    *request.method_mut() = method;
+    *request.uri_mut() = uri;
+    *request.headers_mut() = headers;
+    Ok(request)
+}
 
 /// Rejects a path that could address something other than what it appears to.
 fn path_problem(path: &str) -> Option<String> {

@@ -30,12 +30,18 @@ impl SendStep for reqwest::RequestBuilder {
     }
 }
 
+/// Converts a request whose whole body is in memory.
 fn buffered(request: reqwest::Request) -> Result<http::Request<Bytes>, HttpFailure> {
     if let Some(problem) = segment_problem(request.url().path()) {
         return Err(HttpFailure::invalid_request(problem));
     }
-    let Some(body) = request.body().map_or(Some(&[][..]), reqwest::Body::as_bytes).map(Bytes::copy_from_slice) else {
-        return Err(HttpFailure::invalid_request("its body is a stream; use `send()` with `http::step_headers(cx)`"));
+    let body = match request.body().map(reqwest::Body::as_bytes) {
+        None => Bytes::new(),
+        Some(Some(bytes)) => Bytes::copy_from_slice(bytes),
+        Some(None) => {
+            let problem = "its body is a stream; use `send()` with `http::step_headers(cx)`";
+            return Err(HttpFailure::invalid_request(problem));
+        }
     };
     Ok(http::Request::<reqwest::Body>::try_from(request)?.map(|_| body))
 }

@@ -18,24 +18,29 @@ pub struct Response {
     /// The method, host and path of the request, for error messages.
     request: String,
     inner: http::Response<Bytes>,
-    /// The entry in the attempt's unread errors, if the body is an error.
-    unread: Option<(SharedLog, usize)>,
-    /// The attempt's log, if the body is a web page. Where JSON is expected, that page is a proxy's.
-    page: Option<SharedLog>,
+    /// If the body is an error: the attempt's log, and the index of that error among its unread ones.
+    unread_error: Option<(SharedLog, usize)>,
+    /// The attempt's log, if the body is a web page.
+    log_if_html: Option<SharedLog>,
 }
 
 impl Response {
     pub(crate) fn new(request: String, inner: http::Response<Bytes>) -> Response {
-        Response { request, inner, unread: None, page: None }
+        Response { request, inner, unread_error: None, log_if_html: None }
     }
 
-    /// Fails the attempt if the body is an error that nobody reads. Code that reads it may know that it is harmless.
+    /// Lets the attempt's log see how the code reads a successful response.
+    ///
+    /// A GraphQL service declines a mutation with `200 OK`, and the step ignores the body. Such an unread error fails
+    /// the attempt. Code that does read it may know that it is harmless.
     pub(crate) fn watched(mut self, attempt: &AttemptView<'_>, secrets: &[String]) -> Response {
-        self.page = status::is_html(self.bytes()).then(|| attempt.log().clone());
+        if status::is_html(self.bytes()) {
+            self.log_if_html = Some(attempt.log().clone());
+        }
         if status::is_rpc_error(self.bytes()) {
-            let failure = self.to_failure(Overrides { class: Some(Class::Unknown), is_own: None });
+            let failure = self.to_failure(Overrides { class: Some(Class::Unknown), is_own_not_found: None });
             let errors = &mut attempt.log().lock().unread_errors;
-            self.unread = Some((attempt.log().clone(), errors.len()));
+            self.unread_error = Some((attempt.log().clone(), errors.len()));
             errors.push(failure.map(|failure| FailureReport::of(&failure.redacted(secrets))));
         }
         self
@@ -53,7 +58,7 @@ impl Response {
 
     /// Returns the body.
     pub fn bytes(&self) -> &Bytes {
-        if let Some((log, index)) = &self.unread
+        if let Some((log, index)) = &self.unread_error
             && let Some(error) = log.lock().unread_errors.get_mut(*index)
         {
             *error = None;
@@ -74,7 +79,10 @@ impl Response {
     /// # Errors
     /// Fails as unknown if the body is not a `T`, because the request has probably taken effect.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T, HttpFailure> {
-        self.page.iter().for_each(|log| log.lock().is_unanswered = true);
+        // The code expects JSON and gets a web page. That page is a proxy's, so it cannot be the service's decline.
+        if let Some(log) = &self.log_if_html {
+            log.lock().is_unanswered = true;
+        }
         encoding::json(self.bytes()).map_err(|error| self.unreadable(without_value(error.to_string())))
     }
 

@@ -1,106 +1,139 @@
 //! Compares the first write of a retry with that of an earlier attempt, which may have taken effect.
 
-use crate::context::KeyStyle;
-use crate::digest::{hash, response_digest, service_digest, target};
+use crate::digest::{LazyDigest, hash, response_digest, service_digest, target};
 use crate::failure::HttpFailure;
+use crate::key_style::KeyStyle;
 use crate::keys::{KeyOrigin, may_deduplicate};
+use crate::other_operation::is_other_keyed_write;
 use bytes::Bytes;
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Idempotency;
 use saga_model::key::{FirstWrite, WriteContent};
 
-/// Records the attempt's first write. Fails if the service would execute it again, or take it for another write.
+/// Records the attempt's first write to a service. Fails if the service would execute it again, or take it for another
+/// write.
 pub(crate) fn check(
     attempt: &AttemptView<'_>,
     request: &http::Request<Bytes>,
-    digest: impl FnOnce() -> u64,
+    digest: &LazyDigest<'_>,
     style: &KeyStyle,
     description: &str,
 ) -> Result<(), HttpFailure> {
-    let service = service_digest(request);
-    if style.origin == KeyOrigin::Derived && !request.method().is_idempotent() {
-        note_shared_key(attempt, request);
-    }
-    if !may_deduplicate(attempt) || style.origin == KeyOrigin::Derived || attempt.first_write(service).is_some() {
+    let is_put_or_delete = request.method().is_idempotent();
+    // The client derives a key only for a write that may not be the first.
+    if style.origin == KeyOrigin::Derived {
+        if !is_put_or_delete {
+            note_shared_key(attempt, request);
+        }
         return Ok(());
     }
-    let recorded = attempt.earlier_write(service);
-    // A step that needs no key gets only a warning.
-    let earlier = recorded.filter(|_| attempt.idempotency() == Some(Idempotency::ByKey));
-    let sent = earlier.and_then(|earlier| earlier.content);
-    let Some((name, key)) = style.header.as_ref().and_then(|name| Some((name, request.headers().get(name)?))) else {
-        // Dropping the header is the advised fix for a shared key that the service ignores.
-        let has_lost_key = sent.is_some_and(|sent| sent.target == target(request) && !sent.is_shared);
-        return if has_lost_key { Err(HttpFailure::key_changed(description)) } else { Ok(()) };
+    let service = service_digest(request);
+    if !may_deduplicate(attempt) || attempt.first_write(service).is_some() {
+        return Ok(());
+    }
+
+    let earlier = attempt.earlier_write(service);
+    let earlier_content = earlier.and_then(|earlier| earlier.content);
+    // A step that is idempotent without a key is never stopped. It gets at most the warning.
+    let relies_on_key = attempt.idempotency() == Some(Idempotency::ByKey);
+    let Some((name, key)) = style.find_header(request) else {
+        if relies_on_key && earlier_content.is_some_and(|earlier| has_dropped_key(earlier, request)) {
+            return Err(HttpFailure::key_changed(description));
+        }
+        return Ok(());
     };
     let header = hash(&[name.as_ref(), &[style.is_quoted.into()]]) as u32;
     let own = WriteContent {
         key: hash(&[key.as_bytes()]) as u32,
         target: target(request),
-        request: digest() as u16,
-        lookups: lookups(attempt),
+        request: digest.short(),
+        lookups: lookups_digest(attempt),
         is_item: style.origin == KeyOrigin::Chosen,
-        is_shared: sent.is_some_and(|sent| sent.is_shared),
+        is_shared: relies_on_key && earlier_content.is_some_and(|earlier| earlier.is_shared),
     };
-    // Two items may have equal requests.
-    let has_new_key =
-        |sent: WriteContent| sent.request == own.request && sent.key != own.key && !(sent.is_item && own.is_item);
-    if earlier.is_some_and(|earlier| earlier.header != header) || sent.is_some_and(has_new_key) {
+    if relies_on_key && earlier.is_some_and(|earlier| has_changed_key(earlier, header, own)) {
         return Err(HttpFailure::key_changed(description));
     }
-    let recorded_content = recorded.and_then(|write| write.content);
-    // An item names its operation, whatever the request.
-    if style.item.is_none() && recorded_content.is_some_and(|sent| own.reuses_key_of(sent)) {
-        if !request.method().is_idempotent() && sent.is_some_and(|sent| may_be_another(attempt, sent, own)) {
+    // A write with an `item` may change, as with a new price for the same seat, because the item names its operation.
+    if style.item.is_none()
+        && let Some(earlier) = earlier_content
+        && own.reuses_key_of(earlier)
+    {
+        if relies_on_key && !is_put_or_delete && is_other_keyed_write(attempt, earlier, own) {
             return Err(HttpFailure::request_changed(description));
         }
-        // The key names the call, because a subscriber at this level has no spans.
-        tracing::warn!(
-            target: "saga_core::http",
-            key = attempt.long_key(),
-            request = description,
-            "a retry differs from the request that has used its key, so the service may replay the earlier response \
-             instead of executing it: check that both are the same operation"
-        );
+        warn_of_changed_request(attempt, description);
     }
     attempt.note_first_write(FirstWrite { service, header, content: Some(own) });
     Ok(())
 }
 
-/// Returns whether the code may have moved on to another operation: it has several, or its lookups show something new.
-/// Otherwise a different request is the same operation with a new timestamp, or from corrected code.
-fn may_be_another(attempt: &AttemptView<'_>, sent: WriteContent, own: WriteContent) -> bool {
-    let have_lookups_changed = own.lookups.is_some_and(|digest| digest != sent.lookups.unwrap_or(0));
-    // `idempotent(key)` declares one operation, which may fetch a new price or token.
-    sent.is_shared || have_lookups_changed && (attempt.is_undo() || sent.target != own.target)
+/// Returns whether a write without a key repeats one that had a key, as after a deploy that adds `no_key_header()`.
+///
+/// That deploy is also the advised fix if two writes share a key that the service ignores, so it is accepted then.
+fn has_dropped_key(earlier: WriteContent, request: &http::Request<Bytes>) -> bool {
+    earlier.target == target(request) && !earlier.is_shared
+}
+
+/// Returns whether the service would not recognize the retry by its key: a deploy has moved the key to another header,
+/// for example, or has added an `item` to the same request.
+fn has_changed_key(earlier: FirstWrite, own_header: u32, own: WriteContent) -> bool {
+    if earlier.header != own_header {
+        return true;
+    }
+    let Some(earlier) = earlier.content else { return false };
+    // A step orders two equal tickets, each as an item. Its retry may start with the second.
+    let are_items = earlier.is_item && own.is_item;
+    earlier.request == own.request && earlier.key != own.key && !are_items
+}
+
+fn warn_of_changed_request(attempt: &AttemptView<'_>, description: &str) {
+    // A subscriber that takes only warnings sees no spans, so the key has to name the call.
+    tracing::warn!(
+        target: "saga_core::http",
+        key = attempt.long_key(),
+        request = description,
+        "a retry differs from the request that has used its key, so the service may replay the earlier response \
+         instead of executing it: check that both are the same operation"
+    );
 }
 
 /// Records that the attempt has several writes for one key. A retry may skip the first, and start with the next.
 pub(crate) fn note_shared_key(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) {
     let Some(mut first) = attempt.first_write(service_digest(request)) else { return };
-    first.content.iter_mut().for_each(|content| content.is_shared = true);
+    if let Some(content) = &mut first.content {
+        content.is_shared = true;
+    }
     attempt.note_first_write(first);
 }
 
-/// Records the response to a request without an effect. The order of concurrent lookups does not matter.
-/// `response` is `None` for a token.
+/// Records the response to a request without an effect, so that a retry can tell whether it has seen anything new.
+/// `is_safe` says whether the method is safe, like `GET`, or the request is only read-only in this case.
+///
+/// The digests are added, so the order of concurrent lookups does not matter.
 pub(crate) fn note_lookup(
     attempt: &AttemptView<'_>,
-    is_safe: bool,
     description: &str,
-    response: Option<&http::Response<Bytes>>,
+    response: &http::Response<Bytes>,
+    is_safe: bool,
+    is_login: bool,
 ) {
-    if !may_deduplicate(attempt) || !(is_safe || attempt.is_undo()) {
+    let is_compared = is_safe || attempt.is_undo();
+    if !may_deduplicate(attempt) || !is_compared {
         return;
     }
-    let digest = response.map_or(0, |response| response_digest(description, response));
+    // Each login returns a new token, which says nothing about the work.
+    let digest = if is_login { 0 } else { response_digest(description, response) };
     let mut log = attempt.log().lock();
     let sum = if is_safe { log.lookups.get_or_insert(0) } else { &mut log.read_only_digest };
     *sum = sum.wrapping_add(digest);
 }
 
-/// Other read-only requests count only beside a `GET` or `HEAD`. On its own, such a request is often a login.
-fn lookups(attempt: &AttemptView<'_>) -> Option<u16> {
+/// Returns the digest of the attempt's lookups so far, or `None` if none had a safe method.
+///
+/// An undo's read-only `POST` may be a search, but on its own it is often a login whose token the client does not
+/// recognize. It therefore counts only beside a `GET` or `HEAD`.
+fn lookups_digest(attempt: &AttemptView<'_>) -> Option<u16> {
     let log = attempt.log().lock();
     log.lookups.map(|digest| digest.wrapping_add(log.read_only_digest))
 }

@@ -35,6 +35,10 @@ const AWS_IN_PROGRESS: [&str; 2] = ["PriorRequestNotComplete", "TransactionInPro
 /// The headers that identify a request at the remote service.
 const REFERENCES: [&str; 3] = ["request-id", "x-request-id", "pspreference"];
 
+/// The JSON pointers to the explanation in an error body. The last one matches a body that is a single string.
+const MESSAGE_FIELDS: [&str; 9] =
+    ["/error/message", "/message", "/detail", "/title", "/error", "/errors/0/message", "/resultCode", "/status", ""];
+
 /// Returns the class of a failed response, or `None` for a success.
 pub(crate) fn classify(status: StatusCode, headers: &HeaderMap, body: &[u8]) -> Option<Class> {
     Some(match status.as_u16() {
@@ -82,7 +86,9 @@ pub(crate) fn is_rpc_error(body: &[u8]) -> bool {
     let is_graphql = json
         .as_object()
         .is_some_and(|fields| fields.keys().all(|name| matches!(name.as_str(), "data" | "errors" | "extensions")));
-    is_graphql && json["errors"][0]["message"].is_string() || json["jsonrpc"].is_string() && json["error"].is_object()
+    let is_graphql_error = is_graphql && json["errors"][0]["message"].is_string();
+    let is_json_rpc_error = json["jsonrpc"].is_string() && json["error"].is_object();
+    is_graphql_error || is_json_rpc_error
 }
 
 /// Whether the remote service or a proxy rejected our credentials.
@@ -96,15 +102,28 @@ pub(crate) fn is_unauthorized(status: StatusCode, body: &[u8]) -> bool {
 /// AWS puts an error's code into a header, JSON or XML. It can have the form `namespace#code:details`.
 fn has_aws_code(codes: &[&str], headers: &HeaderMap, body: &[u8]) -> bool {
     let json = encoding::json::<Value>(body).unwrap_or_default();
-    let in_xml = || str::from_utf8(body).ok()?.split_once("<Code>")?.1.split('<').next();
-    let code = text(headers, "x-amzn-errortype").or(json["__type"].as_str()).or_else(in_xml);
-    code.is_some_and(|code| code.split(['#', ':']).any(|part| codes.contains(&part)))
+    let is_listed = |code: &str| code.split(['#', ':']).any(|part| codes.contains(&part));
+    if let Some(code) = text(headers, "x-amzn-errortype") {
+        is_listed(code)
+    } else if let Some(code) = json["__type"].as_str() {
+        is_listed(code)
+    } else {
+        code_in_xml(body).is_some_and(is_listed)
+    }
+}
+
+fn code_in_xml(body: &[u8]) -> Option<&str> {
+    let (_, rest) = str::from_utf8(body).ok()?.split_once("<Code>")?;
+    rest.split('<').next()
 }
 
 /// Returns the delay that a 429 or 503 response requests. A date is compared with the response's own `Date`, so that a
 /// difference between the two clocks does not matter.
 pub(crate) fn retry_after(status: StatusCode, headers: &HeaderMap, now: SystemTime) -> Option<Duration> {
-    let value = text(headers, RETRY_AFTER.as_str()).filter(|_| matches!(status.as_u16(), 429 | 503))?;
+    if !matches!(status.as_u16(), 429 | 503) {
+        return None;
+    }
+    let value = text(headers, RETRY_AFTER.as_str())?;
     if !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_digit()) {
         // The engine caps the delay.
         return Some(Duration::from_secs(value.parse::<u32>().unwrap_or(u32::MAX).into()));
@@ -121,24 +140,19 @@ pub(crate) fn reference(headers: &HeaderMap) -> Option<String> {
 /// only a well-known message field of a JSON body, or plain text.
 pub(crate) fn reason(body: &[u8]) -> Option<String> {
     let explanation = match encoding::json::<Value>(body) {
-        Ok(json) => {
-            let fields = [
-                "/error/message",
-                "/message",
-                "/detail",
-                "/title",
-                "/error",
-                "/errors/0/message",
-                "/resultCode",
-                "/status",
-                "",
-            ];
-            fields.iter().find_map(|field| json.pointer(field)?.as_str())?.to_owned()
+        Ok(json) => MESSAGE_FIELDS.iter().find_map(|field| json.pointer(field)?.as_str())?.to_owned(),
+        Err(_) => {
+            let text = str::from_utf8(body).ok()?;
+            let is_markup_or_broken_json = text.trim_start().starts_with(['<', '{', '[']);
+            if is_markup_or_broken_json {
+                return None;
+            }
+            text.to_owned()
         }
-        Err(_) => str::from_utf8(body).ok().filter(|text| !text.trim_start().starts_with(['<', '{', '[']))?.to_owned(),
     };
     let printable = explanation.trim().chars().map(|character| if character.is_control() { ' ' } else { character });
-    Some(printable.take(MAX_REASON).collect::<String>()).filter(|line| !line.is_empty())
+    let line: String = printable.take(MAX_REASON).collect();
+    if line.is_empty() { None } else { Some(line) }
 }
 
 fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {

@@ -151,7 +151,8 @@ impl Transport {
 
     pub(crate) fn reqwest(client: reqwest::Client) -> Transport {
         Transport(Arc::new(move |mut request| {
-            let (client, watch) = (client.clone(), Watch::new(request.body_mut()));
+            let client = client.clone();
+            let watch = Watch::new(request.body_mut());
             Box::pin(async move {
                 let request =
                     reqwest::Request::try_from(request).map_err(|error| TransportError::NotSent(root_cause(&error)))?;

@@ -7,8 +7,9 @@ use serde_json::Value;
 pub(super) fn classify(body: &Value, is_mutation: bool) -> Option<Class> {
     match body.get("data") {
         Some(Value::Object(results)) => {
-            let has_failed = has_entries(&body["errors"]) || is_mutation && results.values().any(is_failure);
-            has_failed.then_some(Class::Unknown)
+            let has_failed = has_entries(&body["errors"]) || (is_mutation && results.values().any(is_failure));
+            // Other fields of the same request may have succeeded, so a failure does not rule out an effect.
+            if has_failed { Some(Class::Unknown) } else { None }
         }
         // Without `data`, the execution has not begun.
         None if body["errors"][0]["extensions"]["code"] == "THROTTLED" => Some(Class::Transient),

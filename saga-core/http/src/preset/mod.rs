@@ -75,6 +75,15 @@ pub(crate) enum Found<'a> {
     Search(&'a [Value], Duration),
 }
 
+impl<'a> Found<'a> {
+    pub(crate) fn objects(&self) -> &'a [Value] {
+        match *self {
+            Found::One(object) => std::slice::from_ref(object),
+            Found::List(objects) | Found::Search(objects, _) => objects,
+        }
+    }
+}
+
 impl Preset {
     /// Returns `None` to keep the default, under which a 2xx response is a success. `write` is `None` for a lookup.
     pub(crate) fn classify(self, status: StatusCode, body: &Value, write: Option<Operation>) -> Option<Class> {
@@ -87,7 +96,9 @@ impl Preset {
         if self == Preset::GraphQl {
             return graphql::classify(body, write.is_some());
         }
-        match self.state(write?, body) {
+        // A lookup succeeds whatever the state of the payment that it returns.
+        let operation = write?;
+        match self.state(operation, body) {
             Some(PaymentState::Succeeded) => None,
             Some(PaymentState::Declined) => Some(Class::Refused),
             Some(PaymentState::Unfinished) => Some(Class::Unknown),
@@ -132,6 +143,7 @@ impl Preset {
         }
     }
 
+    /// Returns the objects in the response to a lookup.
     pub(crate) fn found(self, body: &Value) -> Found<'_> {
         match (self, body["data"].as_array()) {
             (Preset::Stripe, Some(objects)) if body["object"] == "search_result" => {
@@ -145,7 +157,7 @@ impl Preset {
     /// Returns how long the service keeps the key of a write, if that is shorter than the default `ttl`.
     pub(crate) fn key_ttl(self, method: &Method, uri: &Uri) -> Option<Duration> {
         let is_order = method == Method::POST && uri.path().split('/').any(|segment| segment == "orders");
-        (self == Preset::PayPal && is_order).then_some(paypal::ORDERS_KEY_TTL)
+        if self == Preset::PayPal && is_order { Some(paypal::ORDERS_KEY_TTL) } else { None }
     }
 
     /// Whether the service reports that an earlier request is in progress, or has taken effect.

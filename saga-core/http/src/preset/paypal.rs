@@ -67,6 +67,7 @@ fn payments_of(operation: Operation, unit: &Value) -> &[Value] {
     kinds.iter().map(|kind| items(&unit["payments"][kind])).find(|payments| !payments.is_empty()).unwrap_or_default()
 }
 
+/// Returns whether the object or any of its payments is pending, or `None` if none of them has a status.
 pub(super) fn is_pending(body: &Value) -> Option<bool> {
     let payments = items(&body["purchase_units"])
         .iter()
