@@ -1,10 +1,15 @@
 //! The forms that each worker uses for a step. It stores them before the step's first HTTP write.
+//!
+//! If a worker dies during an attempt, its successor reads here in which form that worker sends the step's keys. All
+//! calls of a step share the record, so it is rarely written.
 
 use super::in_own_task;
 use crate::sync::Mutex;
 use saga_model::journal::Phase;
 use saga_model::key::UsedForms;
-use saga_store::{Store, StoreError, WorkerId, registers};
+use saga_store::registers::families::KEY_FORMS;
+use saga_store::registers::{Register, RegisterStore};
+use saga_store::{Store, StoreError, WorkerId};
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::Arc;
@@ -12,7 +17,7 @@ use std::sync::Arc;
 /// The number of workers that a step's register lists. The oldest entry is dropped first.
 const MAX_WORKERS: usize = 256;
 
-/// The value of a step's register.
+/// The value of a step's register: the ID and the forms of each worker, with the latest writer first.
 type Workers = Vec<(String, UsedForms)>;
 
 /// The forms that one worker has stored in the registers.
@@ -38,24 +43,18 @@ impl WorkerForms {
     /// Returns the forms that `worker` has sent for any call of this step or undo.
     pub(crate) async fn of(&self, worker: &str, step: &str, phase: Phase) -> Result<UsedForms, StoreError> {
         let Some(registers) = self.store.registers() else { return Ok(UsedForms::default()) };
-        let (_, workers) = registers::read_json::<Workers>(registers, &register_name(step, phase)).await?;
+        let workers = register(registers, step, phase).read().await?.value.unwrap_or_default();
         Ok(workers.into_iter().find(|(name, _)| name == worker).map(|(_, used)| used).unwrap_or_default())
     }
 
-    /// Returns all of this worker's forms for the step, unless they are stored already.
-    fn missing(&self, step: &'static str, phase: Phase, used: &UsedForms) -> Option<UsedForms> {
-        let stored = self.stored.lock().get(&(step, phase)).cloned().unwrap_or_default();
-        // The stored writes take precedence, so that a step that alternates headers does not keep rewriting its register.
-        Some(stored.union(used).union(&stored)).filter(|all| *all != stored)
-    }
-
+    /// Stores that this worker uses these forms for the step, unless it has done so before.
     pub(super) async fn add(
         self: &Arc<Self>,
         step: &'static str,
         phase: Phase,
         used: UsedForms,
     ) -> Result<(), StoreError> {
-        if self.missing(step, phase, &used).is_none() {
+        if self.updated_forms(step, phase, &used).is_none() {
             return Ok(());
         }
         in_own_task(self.clone().write(step, phase, used)).await
@@ -63,22 +62,29 @@ impl WorkerForms {
 
     async fn write(self: Arc<Self>, step: &'static str, phase: Phase, used: UsedForms) -> Result<(), StoreError> {
         let _writing = self.writing.lock().await;
-        let Some(all) = self.missing(step, phase, &used) else { return Ok(()) };
-        let name = register_name(step, phase);
-        while let Some(registers) = self.store.registers() {
-            let (text, mut workers) = registers::read_json::<Workers>(registers, &name).await?;
-            workers.retain(|(worker, _)| *worker != self.worker.0);
-            workers.insert(0, (self.worker.0.clone(), all.clone()));
-            workers.truncate(MAX_WORKERS);
-            if registers.swap_register(&name, text, Some(serde_json::json!(workers).to_string())).await? {
-                break;
-            }
+        let Some(all) = self.updated_forms(step, phase, &used) else { return Ok(()) };
+        if let Some(registers) = self.store.registers() {
+            let put_first = |workers: &mut Workers| {
+                workers.retain(|(worker, _)| *worker != self.worker.0);
+                workers.insert(0, (self.worker.0.clone(), all.clone()));
+                workers.truncate(MAX_WORKERS);
+            };
+            register(registers, step, phase).rewrite(put_first).await?;
         }
         self.stored.lock().insert((step, phase), all);
         Ok(())
     }
+
+    /// Returns all of this worker's forms for the step, or `None` if `used` adds nothing to the stored ones.
+    fn updated_forms(&self, step: &'static str, phase: Phase, used: &UsedForms) -> Option<UsedForms> {
+        let stored = self.stored.lock().get(&(step, phase)).cloned().unwrap_or_default();
+        // A step may alternate between two headers at one service. The second union keeps the stored one, so that such
+        // a step does not keep rewriting its register.
+        let all = stored.union(used).union(&stored);
+        if all == stored { None } else { Some(all) }
+    }
 }
 
-fn register_name(step: &str, phase: Phase) -> String {
-    format!("key-forms {} {step}", phase.name())
+fn register<'a>(registers: &'a dyn RegisterStore, step: &str, phase: Phase) -> Register<'a, Workers> {
+    KEY_FORMS.register(registers, format_args!("{} {step}", phase.name()))
 }

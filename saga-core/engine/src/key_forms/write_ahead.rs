@@ -8,7 +8,8 @@
 use saga_model::decide::AttemptStart;
 use saga_model::key::UsedForms;
 use saga_model::run::RunId;
-use saga_store::registers::{self, RegisterPage};
+use saga_store::registers::families::{ATTEMPT_PROGRESS, FIRST_WRITES};
+use saga_store::registers::{Family, Register};
 use saga_store::{Store, StoreError};
 use std::fmt;
 use std::sync::Arc;
@@ -23,15 +24,24 @@ pub(crate) enum RegisterKind {
 impl RegisterKind {
     pub(crate) const ALL: [RegisterKind; 2] = [RegisterKind::FirstWrites, RegisterKind::Progress];
 
-    pub(crate) const fn prefix(self) -> &'static str {
+    const fn family(self) -> &'static Family {
         match self {
-            RegisterKind::FirstWrites => "first-writes ",
-            RegisterKind::Progress => "attempt-progress ",
+            RegisterKind::FirstWrites => &FIRST_WRITES,
+            RegisterKind::Progress => &ATTEMPT_PROGRESS,
         }
     }
 
+    pub(crate) const fn prefix(self) -> &'static str {
+        self.family().prefix
+    }
+
     pub(crate) fn name(self, run: RunId, AttemptStart { call, phase, attempt }: AttemptStart) -> String {
-        format!("{}{run} {} {} {attempt}", self.prefix(), call.0, phase.name())
+        self.family().name(format_args!("{run} {} {} {attempt}", call.0, phase.name()))
+    }
+
+    /// Returns the run in the name of such a register.
+    fn run_of(self, register_name: &str) -> Option<RunId> {
+        register_name.strip_prefix(self.prefix())?.split(' ').next()?.parse().ok()
     }
 }
 
@@ -44,6 +54,7 @@ pub(crate) struct WriteAhead {
 }
 
 impl WriteAhead {
+    /// Returns the register for the first writes of an attempt.
     pub(crate) fn register(&self, run: RunId, attempt: AttemptStart) -> AttemptRegister {
         AttemptRegister { owner: self.clone(), kind: RegisterKind::FirstWrites, run, attempt }
     }
@@ -55,21 +66,21 @@ impl WriteAhead {
     /// Removes one page of the registers that lost workers have left for runs that have since ended. Returns the name
     /// at which the next page starts.
     pub(crate) async fn sweep(&self, kind: RegisterKind, from: Option<&str>) -> Result<Option<String>, StoreError> {
-        let prefix = kind.prefix();
         let Some(registers) = self.store.registers() else { return Ok(None) };
-        // There usually is none, and the registers that sort after these can be large.
-        if !registers::any_with_prefix(registers, prefix).await? {
+        let family = kind.family();
+        if !family.has_any(registers).await? {
             return Ok(None);
         }
-        let mut page = RegisterPage::read(registers, prefix, from).await?;
-        page.retain_ended(&*self.store, |name, _| name.strip_prefix(prefix)?.split(' ').next()?.parse().ok()).await?;
-        for (name, value) in page.entries {
-            registers.swap_register(&name, Some(value), None).await?;
+        let mut page = family.page(registers, from).await?;
+        page.retain_ended(&*self.store, |name, _| kind.run_of(name)).await?;
+        for (name, text) in page.entries {
+            family.named::<()>(registers, name).delete(text).await?;
         }
         Ok(page.next)
     }
 }
 
+/// One register of one attempt. It may not exist.
 #[derive(Clone)]
 pub(crate) struct AttemptRegister {
     owner: WriteAhead,
@@ -89,6 +100,12 @@ impl AttemptRegister {
         self.kind.name(self.run, self.attempt)
     }
 
+    /// Returns `None` if the store has no registers. Use `()` for `T` to access only the text.
+    fn in_store<T>(&self) -> Option<Register<'_, T>> {
+        let registers = self.owner.store.registers()?;
+        Some(self.kind.family().named(registers, self.name()))
+    }
+
     /// Returns this register, which is known to have this text.
     pub(crate) fn with_text(self, text: String) -> WrittenRegister {
         WrittenRegister { register: self, text }
@@ -100,38 +117,44 @@ impl AttemptRegister {
         previous: Option<&WrittenRegister>,
         text: String,
     ) -> Result<Option<WrittenRegister>, StoreError> {
-        let Some(registers) = self.owner.store.registers() else { return Ok(None) };
-        let (name, mut expected) = (self.name(), previous.map(|previous| previous.text.clone()));
-        while !registers.swap_register(&name, expected, Some(text.clone())).await? {
-            expected = registers::read(registers, &name).await?;
+        let Some(register) = self.in_store::<()>() else { return Ok(None) };
+        let mut expected = previous.map(|previous| previous.text.clone());
+        while !register.swap_text(expected, Some(text.clone())).await? {
+            expected = register.read_text().await?;
         }
         Ok(Some(self.clone().with_text(text)))
     }
 
+    /// Returns the first writes that the attempt has stored.
     pub(crate) async fn read(&self) -> Result<UsedForms, StoreError> {
-        let Some(registers) = self.owner.store.registers() else { return Ok(UsedForms::default()) };
-        Ok(registers::read_json(registers, &self.name()).await?.1)
+        let Some(register) = self.in_store() else { return Ok(UsedForms::default()) };
+        Ok(register.read().await?.value.unwrap_or_default())
     }
 
-    /// Returns `None` if the store has no registers.
+    /// Adds to the stored first writes. Returns `None` if the store has no registers.
     pub(super) async fn add(&self, used: UsedForms) -> Result<Option<WrittenRegister>, StoreError> {
         let write = self.clone().write(used);
         if self.owner.is_simulated { write.await } else { super::in_own_task(write).await }
     }
 
     async fn write(self, used: UsedForms) -> Result<Option<WrittenRegister>, StoreError> {
-        let Some(registers) = self.owner.store.registers() else { return Ok(None) };
-        let (name, mut expected, mut stored) = (self.name(), None, UsedForms::default());
+        let Some(register) = self.in_store() else { return Ok(None) };
+        // The register is usually absent, so the first swap is tried without a read.
+        let mut expected = None;
+        let mut stored = UsedForms::default();
         loop {
-            let text = serde_json::json!(stored.union(&used)).to_string();
-            if registers.swap_register(&name, expected, Some(text.clone())).await? {
-                return Ok(Some(WrittenRegister { register: self, text }));
+            let text = register.encode(&stored.union(&used))?;
+            if register.swap_text(expected, Some(text.clone())).await? {
+                return Ok(Some(self.with_text(text)));
             }
-            (expected, stored) = registers::read_json(registers, &name).await?;
+            let found = register.read().await?;
+            expected = found.text;
+            stored = found.value.unwrap_or_default();
         }
     }
 }
 
+/// A register of an attempt, and the text that it is known to have.
 #[derive(Debug, Clone)]
 pub(crate) struct WrittenRegister {
     register: AttemptRegister,
@@ -144,7 +167,9 @@ impl WrittenRegister {
     pub(crate) fn remove(self) {
         let WrittenRegister { register, text } = self;
         tokio::spawn(async move {
-            register.owner.store.registers()?.swap_register(&register.name(), Some(text), None).await.ok()
+            if let Some(register) = register.in_store::<()>() {
+                let _ = register.delete(text).await;
+            }
         });
     }
 }
