@@ -383,7 +383,7 @@ impl EngineBuilder<()> {
         let slots = Slots::new(self.settings.concurrency, self.registry.saga_count());
         let write_ahead = WriteAhead {
             store: self.plain_store.unwrap_or_else(|| self.store.clone()),
-            is_simulated: !self.profile.spawns_register_writes,
+            spawns_register_writes: self.profile.spawns_register_writes,
         };
         let key_forms = if self.profile.remembers_key_forms {
             Some(WorkerForms::new(self.store.clone(), worker.clone()))

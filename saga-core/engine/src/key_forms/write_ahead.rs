@@ -49,8 +49,8 @@ impl RegisterKind {
 #[derive(Clone)]
 pub(crate) struct WriteAhead {
     pub(crate) store: Arc<dyn Store>,
-    /// A simulated write gets no task, which would change the order of concurrent attempts in saved schedules.
-    pub(crate) is_simulated: bool,
+    /// The value of `Profile::spawns_register_writes`: whether a write gets its own task.
+    pub(crate) spawns_register_writes: bool,
 }
 
 impl WriteAhead {
@@ -134,7 +134,7 @@ impl AttemptRegister {
     /// Adds to the stored first writes. Returns `None` if the store has no registers.
     pub(super) async fn add(&self, used: UsedForms) -> Result<Option<WrittenRegister>, StoreError> {
         let write = self.clone().write(used);
-        if self.owner.is_simulated { write.await } else { super::in_own_task(write).await }
+        if self.owner.spawns_register_writes { super::in_own_task(write).await } else { write.await }
     }
 
     async fn write(self, used: UsedForms) -> Result<Option<WrittenRegister>, StoreError> {
