@@ -1,6 +1,7 @@
 //! Correct sagas whose steps fail by their own code: a service stays busy past the quiet time, or replays an error.
 #![allow(missing_docs, unreachable_pub, reason = "the names and attributes of these items describe them")]
 
+use saga_core::http::{HeaderMap, HttpFailure, StatusCode};
 use saga_core::simulate::World;
 use saga_core::{CheckResult, Failure, PlainFailure, Saga, StepCx, UndoCx, child, continue_as_new, saga, step};
 use serde::{Deserialize, Serialize};
@@ -44,6 +45,30 @@ pub async fn tenant(cx: &mut Saga, is_first: bool) -> Result<(), PlainFailure> {
         return continue_as_new(cx, tenant(false)).await;
     }
     child(cx, database()).await?;
+    Ok(())
+}
+
+/// Its first request times out. The service answers the next two with 409, because it is still working on the first.
+#[step(compensable(undo = delete), idempotent(key), retry(max_attempts = 2))]
+pub async fn create_queue(cx: &StepCx<World>) -> Result<(), PlainFailure> {
+    cx.env().apply(cx.key());
+    let status = match cx.attempt() {
+        1 => StatusCode::GATEWAY_TIMEOUT,
+        2 | 3 => StatusCode::CONFLICT,
+        _ => {
+            cx.env().state::<IsReady>().0.store(true, Ordering::Relaxed);
+            StatusCode::OK
+        }
+    };
+    match HttpFailure::from_response(status, &HeaderMap::new(), b"") {
+        Some(failure) => Err(failure.into()),
+        None => Ok(()),
+    }
+}
+
+#[saga(version = 1, owner = "cloud")]
+pub async fn queue(cx: &mut Saga) -> Result<(), PlainFailure> {
+    create_queue(cx).await?;
     Ok(())
 }
 

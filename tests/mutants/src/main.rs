@@ -8,8 +8,10 @@ mod combined;
 mod declared;
 mod deployed;
 mod failing;
+mod key_forms;
 mod long_steps;
 mod providers;
+mod remote;
 mod restored;
 mod sagas;
 
@@ -19,12 +21,16 @@ use combined::{
 use declared::wrapped::{undone_too_late, unpaid};
 use declared::{bill, bills, forgetful, mailed_bill, order, refunded, reminders, tracked, unshipped};
 use deployed::{has_right_amounts, new, old};
-use failing::{checkout, cluster, database, tenant, wire};
+use failing::{checkout, cluster, database, queue, tenant, wire};
+use key_forms::{reformatted, returned};
 use long_steps::{imports, leaves_no_rows_after_an_unwind};
 use providers::{booking, funded_payout, letter, payouts, rental, update};
-use restored::{parked, postponed, send_after, send_and_wait, sold_out};
+use remote::{called_off, has_card_if_completed, has_no_unnoticed_hold, logged, onboarding, with_bank, withdrawn};
+use restored::{
+    either, fallback, first_time_only, parked, postponed, second_chance, send_after, send_and_wait, sold_out,
+};
 use saga_core::simulate::{Counterexample, End, Explore, Summary, World, explore};
-use saga_core::{CallNumber, RunsOn};
+use saga_core::{CallNumber, KeyForm, RunsOn};
 use sagas::{
     Decision, approval, held, moved, pair, past_pivot, payment, race, trip, twice, undone, waiting, waiting_payment,
 };
@@ -101,6 +107,11 @@ const EXPLORATIONS: &[Exploration] = &[
     ("send_and_wait", || explore(send_and_wait).environment(World::clone).faults(0).restores().run()),
     ("sold_out", || explore(sold_out).environment(World::clone).faults(0).restores().run()),
     ("parked", || explore(parked).environment(World::clone).faults(0).restores().walks(100, 1).run()),
+    ("second_chance", || explore(second_chance).environment(World::clone).faults(0).restores().run()),
+    ("either", || explore(either).environment(World::clone).faults(0).restores().run()),
+    ("first_time", || explore(first_time_only).environment(World::clone).faults(0).restores().run()),
+    ("fallback", || explore(fallback).environment(World::clone).faults(0).restores().walks(50, 1).run()),
+    ("lost_signal", || explore(approval).environment(World::clone).signal(Decision(true)).faults(0).restores().run()),
     ("purchase", || {
         let setup = explore(|| new::purchase(new::Price::offer())).environment(World::clone);
         check_amounts(setup.deploy_from(|| old::purchase(old::Price::offer())))
@@ -124,6 +135,19 @@ const EXPLORATIONS: &[Exploration] = &[
     }),
     ("imports", || explore_imports(None)),
     ("invalid_row", || explore_imports(Some(1))),
+    ("reformatted", || explore(reformatted).environment(World::clone).faults(0).run()),
+    ("returned", || explore(returned).environment(World::clone).faults(0).run()),
+    ("queue", || explore(queue).environment(World::clone).faults(0).run()),
+    ("withdrawn", || {
+        with_bank(explore(withdrawn), KeyForm::Long).check("no hold stays", has_no_unnoticed_hold).faults(1).run()
+    }),
+    ("called_off", || {
+        with_bank(explore(called_off), KeyForm::Long).check("no hold stays", has_no_unnoticed_hold).faults(1).run()
+    }),
+    ("logged", || stopped_by_the_client(with_bank(explore(logged), KeyForm::Uuid).faults(0).run())),
+    ("onboarding", || {
+        with_bank(explore(onboarding), KeyForm::Long).check("the card exists", has_card_if_completed).faults(1).run()
+    }),
 ];
 
 fn explore_imports(invalid_row: Option<u32>) -> ExploreResult {
@@ -139,6 +163,16 @@ fn check_amounts<S: RunsOn<World>>(deploy: Explore<S, World>) -> ExploreResult {
 fn stopped_by_a_review(result: ExploreResult) -> ExploreResult {
     let is_review = |fault: &str| fault.contains("opens the review") || fault.starts_with("a review is opened");
     result.or_else(|found| if is_review(&found.fault) { Ok(Summary::default()) } else { Err(found) })
+}
+
+/// Accepts the report of a request that the HTTP client has withheld because of its key's form. If such a request is
+/// sent, the report goes on to name the harm.
+fn stopped_by_the_client(result: ExploreResult) -> ExploreResult {
+    let is_withheld = |fault: &str| fault.lines().next().is_some_and(|line| line.ends_with("long, short or UUID)"));
+    match result {
+        Err(found) if is_withheld(&found.fault) => Ok(Summary::default()),
+        other => other,
+    }
 }
 
 fn main() -> ExitCode {

@@ -1,7 +1,7 @@
 //! Correct sagas that take another path when they are repeated after a restore.
 #![allow(missing_docs, unreachable_pub, reason = "the names and attributes of these items describe them")]
 
-use crate::sagas::{Decision, SagaError, ServiceError, announce, reserve, send};
+use crate::sagas::{Decision, SagaError, ServiceError, announce, apply, reserve, send};
 use saga_core::simulate::World;
 use saga_core::time::days;
 use saga_core::{Saga, StepCx, StepError, child, saga, signal, sleep, step};
@@ -52,5 +52,50 @@ pub async fn send_and_wait(cx: &mut Saga) -> Result<(), StepError<ServiceError>>
     was_asked_before(cx).await.map(drop)?;
     send(cx).await?;
     sleep(cx, days(1)).await;
+    Ok(())
+}
+
+/// The lost execution undoes the reservation, and the repeated one would rely on it.
+#[saga(version = 1, owner = "shop")]
+pub async fn second_chance(cx: &mut Saga) -> Result<(), SagaError> {
+    reserve(cx).await?;
+    if !*was_asked_before(cx).await? {
+        return Err(SagaError::Declined);
+    }
+    announce(cx).await?;
+    Ok(())
+}
+
+/// The repeated execution would have another effect than the lost one.
+#[saga(version = 1, owner = "shop")]
+pub async fn either(cx: &mut Saga) -> Result<(), SagaError> {
+    if *was_asked_before(cx).await? {
+        notify(cx).await?;
+    } else {
+        announce(cx).await?;
+    }
+    Ok(())
+}
+
+/// The repeated execution would complete without the effect of the lost one.
+#[saga(version = 1, owner = "shop")]
+pub async fn first_time_only(cx: &mut Saga) -> Result<(), SagaError> {
+    if !*was_asked_before(cx).await? {
+        announce(cx).await?;
+    }
+    Ok(())
+}
+
+#[step(no_undo, idempotent(key))]
+pub async fn notify(cx: &StepCx<World>) -> Result<u64, ServiceError> {
+    apply(cx)
+}
+
+/// Its first step may be refused in one execution, and succeed in the other.
+#[saga(version = 1, owner = "shop")]
+pub async fn fallback(cx: &mut Saga) -> Result<(), SagaError> {
+    if notify(cx).await.is_err() {
+        announce(cx).await?;
+    }
     Ok(())
 }

@@ -7,8 +7,11 @@ mod declarations;
 mod deploys;
 mod doubts;
 mod events;
+mod http;
 mod journal;
+mod key_forms;
 mod long_steps;
+mod recovery;
 mod restores;
 mod unwinds;
 
@@ -38,8 +41,11 @@ pub(super) fn all() -> Vec<Mutant> {
         events::MUTANTS,
         claims::MUTANTS,
         restores::MUTANTS,
+        recovery::MUTANTS,
         deploys::MUTANTS,
         long_steps::MUTANTS,
+        http::MUTANTS,
+        key_forms::MUTANTS,
     ]
     .concat()
 }

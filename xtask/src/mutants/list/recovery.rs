@@ -1,0 +1,86 @@
+//! Mutants of the decisions of a run that catches up with its lost execution.
+
+use super::Mutant;
+
+pub(super) const MUTANTS: &[Mutant] = &[
+    Mutant {
+        name: "open_step_not_doubted",
+        saga: "send_after",
+        breaks: "a step that was open in the backup does not start in doubt",
+        file: "saga-core/model/src/decide/recovery/mod.rs",
+        right: "if let Some((call, _)) = undoubted {",
+        wrong: "if let Some((call, _)) = undoubted && !MUTANT {",
+    },
+    Mutant {
+        name: "caught_up_at_once",
+        saga: "send_and_wait",
+        breaks: "a run counts as caught up although its lost execution may be ahead",
+        file: "saga-core/model/src/decide/recovery/mod.rs",
+        right: "if has_overtaken(at, state) {",
+        wrong: "if MUTANT || has_overtaken(at, state) {",
+    },
+    Mutant {
+        name: "lost_undo_ignored",
+        saga: "second_chance",
+        breaks: "a restored run relies on an effect that its lost execution has undone",
+        file: "saga-core/model/src/decide/recovery/mod.rs",
+        right: "(at.run, || undos::confirm(at, state));",
+        wrong: "(at.run, || if MUTANT { None } else { undos::confirm(at, state) });",
+    },
+    Mutant {
+        name: "other_path_unreviewed",
+        saga: "either",
+        breaks: "a restored run takes another path than its lost execution without a review",
+        file: "saga-core/model/src/decide/recovery/mod.rs",
+        right: "fn check_path(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {",
+        wrong: "fn check_path(at: &Situation<'_>, state: &CatchUp) -> Option<Next> { if MUTANT { return None; }",
+    },
+    Mutant {
+        name: "undone_before_catching_up",
+        saga: "lost_signal",
+        breaks: "a timeout or a cancel undoes a restored run whose lost execution went further",
+        file: "saga-core/model/src/decide/recovery/mod.rs",
+        right: "fn check_stop(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {",
+        wrong: "fn check_stop(at: &Situation<'_>, state: &CatchUp) -> Option<Next> { if MUTANT { return None; }",
+    },
+    Mutant {
+        name: "repeated_lookup_trusted",
+        saga: "either",
+        breaks: "a `read_only` step is assumed to return what it returned in the lost execution",
+        file: "saga-core/model/src/decide/recovery/paths.rs",
+        right: "has_content(output) && !is_repeated",
+        wrong: "has_content(output) && !MUTANT && !is_repeated",
+    },
+    Mutant {
+        name: "skipped_effect_overlooked",
+        saga: "first_time",
+        breaks: "a restored run completes without an effect that its lost execution chose",
+        file: "saga-core/model/src/decide/recovery/paths.rs",
+        right: "if !has_other_values(at, state) {",
+        wrong: "if MUTANT || !has_other_values(at, state) {",
+    },
+    Mutant {
+        name: "lost_fallback_overlooked",
+        saga: "fallback",
+        breaks: "a step that succeeds after a restore is assumed to have succeeded before it",
+        file: "saga-core/model/src/decide/recovery/paths.rs",
+        right: "Some(step) if may_have_failed(at, step) => {",
+        wrong: "Some(step) if !MUTANT && may_have_failed(at, step) => {",
+    },
+    Mutant {
+        name: "lost_success_overlooked",
+        saga: "lost_signal",
+        breaks: "a step that fails after a restore is assumed to have failed before it",
+        file: "saga-core/model/src/decide/recovery/paths.rs",
+        right: "    let effects = effects_after(at, nodes, Follow::Done);",
+        wrong: "    if MUTANT { return NodeSet::NONE; } let effects = effects_after(at, nodes, Follow::Done);",
+    },
+    Mutant {
+        name: "later_effects_overlooked",
+        saga: "lost_signal",
+        breaks: "a restored run stops as if no effect could follow its latest call",
+        file: "saga-core/model/src/decide/recovery/paths.rs",
+        right: "_ => effects_after(at, nodes, Follow::Done),",
+        wrong: "_ if MUTANT => NodeSet::NONE, _ => effects_after(at, nodes, Follow::Done),",
+    },
+];
