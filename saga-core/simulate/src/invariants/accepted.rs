@@ -4,40 +4,28 @@ use crate::choice::event::Kind;
 use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs, signal_waits};
 use saga_engine::storage::codec;
-use saga_model::decide::{Command, State};
-use saga_model::definition::{ANSWERS, NodeKind};
+use saga_model::decide::{Command, Item, State};
+use saga_model::definition::{ANSWERS, Definition, NodeKind};
 use saga_model::journal::{Entry, WaitName};
 use saga_model::run::CallNumber;
 use std::time::Duration;
 
-/// Returns the inbox number of each signal that the run has received, with the call that waited for it.
-async fn received(context: &Context, run: &RunSnapshot) -> Vec<(u64, CallNumber)> {
-    let received = |entry| match entry {
-        Entry::SignalReceived { call, signal, .. } => Some((signal, call)),
-        _ => None,
-    };
-    context.entries(run.id, 0).await.into_iter().filter_map(received).collect()
-}
-
-pub(super) async fn note_dropped_messages(context: &Context, run: &RunSnapshot) {
-    let received = received(context, run).await;
-    for sent in context.record().messages.iter_mut().filter(|sent| sent.run == run.id) {
-        sent.is_dropped |= received.iter().any(|(item, call)| *item == sent.item && run.is_rewound(*call));
-    }
-}
-
+/// The sender of a request gets an answer or `Unanswered` as soon as the run can no longer answer.
 pub(super) async fn check_requests(context: &Context, runs: &Runs) -> Option<String> {
-    let answers = |run: &&RunSnapshot| {
-        let nodes = context.declarations(run).map_or(&[][..], |declared| declared.definition.nodes);
-        !context.is_archived(run.id) && nodes.iter().any(|node| node.kind == NodeKind::Value(ANSWERS))
-    };
-    for run in runs.iter().filter(answers) {
-        for (item, call) in received(context, run).await {
-            let can_be_answered = run.is_forward() && run.held.is_none() && !run.has_lost(call);
-            let handle = context.operators.client.untyped_run(context.declarations(run)?.definition, run.id);
+    for run in runs.iter() {
+        let Some(definition) = context.declarations(run).map(|declared| declared.definition) else { continue };
+        if context.is_archived(run.id) || !answers_requests(definition) {
+            continue;
+        }
+        for (item, call) in received_signals(context, run).await {
+            let can_still_answer = run.is_forward() && run.held.is_none() && !run.has_lost(call);
+            if can_still_answer {
+                continue;
+            }
+            let handle = context.operators.client.untyped_run(definition, run.id);
             let answer = async { handle.await?.answer_of("a request", run.id, item, false).await };
-            let asking = tokio::time::timeout(Duration::ZERO, answer);
-            if !can_be_answered && asking.await.is_err() {
+            let sender_waits = tokio::time::timeout(Duration::ZERO, answer).await.is_err();
+            if sender_waits {
                 return Some(format!(
                     "a request that `{}` received in call {call} gets neither its answer nor `Unanswered`",
                     run.saga
@@ -48,37 +36,69 @@ pub(super) async fn check_requests(context: &Context, runs: &Runs) -> Option<Str
     None
 }
 
-pub(super) async fn check_inboxes(context: &Context, runs: &Runs) -> Option<String> {
+fn answers_requests(definition: &Definition) -> bool {
+    definition.nodes.iter().any(|node| node.kind == NodeKind::Value(ANSWERS))
+}
+
+/// A review reports each unreadable signal that a program has sent.
+pub(super) fn check_unreadable_signals(context: &Context, runs: &Runs) -> Option<String> {
     let unreviewed = context.record().unreadable.clone();
-    let can_read = |run: &&RunSnapshot| run.row.quarantined.is_none() && run.row.state != State::Abandoned;
-    if let Some(run) = unreviewed.iter().filter_map(|id| runs.by_id(*id)).find(can_read) {
-        return Some(format!("no review reports the unreadable signal that a program sent to `{}`", run.saga));
-    }
+    // A run that is quarantined or abandoned no longer reads its inbox.
+    let reads_inbox = |run: &&RunSnapshot| run.row.quarantined.is_none() && run.row.state != State::Abandoned;
+    let run = unreviewed.iter().filter_map(|id| runs.by_id(*id)).find(reads_inbox)?;
+    Some(format!("no review reports the unreadable signal that a program sent to `{}`", run.saga))
+}
+
+/// A run processes the inbox item of each action that was accepted for it.
+pub(super) async fn check_actions(context: &Context, runs: &Runs) -> Option<String> {
     let accepted = context.record().accepted.clone();
-    for (id, item, event) in accepted {
+    for (id, number, event) in accepted {
         let run = runs.by_id(id)?;
-        let may_wait = run.open_review().is_some() || run.row.state == State::Abandoned;
-        // Skip signals and children's reports. They can arrive while an event is performed, and need not be consumed.
-        let is_action = |stored| {
-            codec::decode_item(stored, &context.encoding)
-                .is_ok_and(|item| item.signal().is_none() && !matches!(item.command, Command::ChildReported { .. }))
-        };
-        let unread = context.store.inbox(id, item - 1, 1).await.ok()?;
-        let is_unread = unread.first().is_some_and(|first| first.number == item && is_action(first));
-        // A run that waits for a signal has looked at every signal of that name.
-        let is_awaited = |stored| {
-            let item = codec::decode_item(stored, &context.encoding);
-            item.is_ok_and(|item| {
-                item.signal().is_some_and(|(name, _)| signal_waits(run).any(|(_, wait)| WaitName(wait).is_for(name)))
-            })
-        };
-        let must_be_discarded =
-            event == Kind::UnreadableSignal.event().name() && run.is_forward() && run.paused().is_none();
-        let is_ignored =
-            must_be_discarded && unread.first().is_some_and(|first| first.number == item && is_awaited(first));
-        if (is_unread || is_ignored) && !may_wait {
+        let unread = context.store.inbox(id, number - 1, 1).await.ok()?;
+        let Some(stored) = unread.first().filter(|stored| stored.number == number) else { continue };
+        let Ok(item) = codec::decode_item(stored, &context.encoding) else { continue };
+        // An action can wait in the inbox until a review is decided, and an abandoned run reads nothing.
+        if run.open_review().is_some() || run.row.state == State::Abandoned {
+            continue;
+        }
+        if is_action(&item) || is_ignored_signal(run, &item, event) {
             return Some(format!("`{event}` was accepted, but `{}` never processed it", run.saga));
         }
     }
     None
+}
+
+/// A signal or a child's report can arrive while an event is performed, and so be recorded as that event's item. The
+/// run need not consume those.
+fn is_action(item: &Item) -> bool {
+    item.signal().is_none() && !matches!(item.command, Command::ChildReported { .. })
+}
+
+/// Whether the item is an unreadable signal that the run should have discarded. A run that waits for a signal has looked
+/// at every signal of that name, unless it is paused or unwinding.
+fn is_ignored_signal(run: &RunSnapshot, item: &Item, event: &str) -> bool {
+    let Some((name, _)) = item.signal() else { return false };
+    event == Kind::UnreadableSignal.event().name()
+        && run.is_forward()
+        && run.paused().is_none()
+        && signal_waits(run).any(|(_, wait)| WaitName(wait).is_for(name))
+}
+
+/// Records which messages a rewind has dropped together with the waits that received them.
+pub(super) async fn note_dropped_messages(context: &Context, run: &RunSnapshot) {
+    let received = received_signals(context, run).await;
+    for sent in context.record().messages.iter_mut().filter(|sent| sent.run == run.id) {
+        sent.is_dropped |= received.iter().any(|(item, call)| *item == sent.item && run.is_rewound(*call));
+    }
+}
+
+/// Returns the inbox number of each signal that the run has received, with the call that waited for it.
+async fn received_signals(context: &Context, run: &RunSnapshot) -> Vec<(u64, CallNumber)> {
+    let mut received = Vec::new();
+    for entry in context.entries(run.id, 0).await {
+        if let Entry::SignalReceived { call, signal, .. } = entry {
+            received.push((signal, call));
+        }
+    }
+    received
 }

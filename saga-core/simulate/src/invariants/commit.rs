@@ -1,6 +1,8 @@
 //! A description of an accepted write, for the invariants.
 
+use crate::context::Context;
 use crate::record::Generation;
+use crate::runs::{RunSnapshot, Runs};
 use saga_model::journal::{Phase, Run, StepState};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use std::time::Duration;
@@ -32,12 +34,24 @@ const NEUTRAL: &[&str] = &[
     "breaker_awaited",
 ];
 
+/// The input of the invariants that are checked after each commit.
+pub(super) struct AfterCommit<'a> {
+    pub(super) context: &'a Context,
+    pub(super) runs: &'a Runs,
+    /// The run that the commit has written to, including the new entries.
+    pub(super) run: &'a RunSnapshot,
+    pub(super) commit: &'a Commit,
+}
+
+/// The entries that one write has added to one run.
 #[derive(Debug)]
 pub(crate) struct Commit {
     pub(crate) run: RunId,
+    /// The kind of each entry, and its call if it has one.
     pub(crate) entries: Vec<(&'static str, Option<CallNumber>)>,
     /// When the run's previous entry was written; `None` if the commit creates the run.
     pub(crate) previous: Option<Timestamp>,
+    /// The version of the code that the committing worker runs.
     pub(crate) generation: Generation,
 }
 
@@ -46,7 +60,7 @@ impl Commit {
         self.entries.iter().any(|(known, _)| *known == kind)
     }
 
-    pub(super) fn calls_of(&self, kind: &str) -> impl Iterator<Item = CallNumber> {
+    fn calls_of(&self, kind: &str) -> impl Iterator<Item = CallNumber> {
         self.entries.iter().filter(move |(known, _)| *known == kind).filter_map(|(_, call)| *call)
     }
 
@@ -58,10 +72,14 @@ impl Commit {
         self.entries.iter().any(|(kind, call)| CALLS.contains(kind) && *call == Some(CallNumber(0)))
     }
 
+    /// Returns the calls for which the commit records a step's intent or the start of an attempt.
+    pub(super) fn started_calls(&self) -> impl Iterator<Item = CallNumber> {
+        self.calls_of("step_intended").chain(self.calls_of("attempt_started"))
+    }
+
     /// Returns the steps that this commit causes to be sent.
     pub(super) fn sends<'a>(&'a self, run: &'a Run) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
-        let calls = self.calls_of("step_intended").chain(self.calls_of("attempt_started"));
-        calls
+        self.started_calls()
             .filter_map(|call| Some((call, run.step(call)?)))
             .filter(|(_, step)| step.running() == Some(Phase::Forward))
     }
@@ -75,9 +93,20 @@ impl Commit {
     /// Whether the commit has this entry, and no outcome precedes it. If so, the run could have written the entry at
     /// any time after its previous commit.
     pub(super) fn was_ready_for(&self, kind: &str, call: CallNumber) -> bool {
-        let mut entries = self.entries.iter();
-        let first = entries
-            .find(|entry| **entry == (kind, Some(call)) || !CALLS.contains(&entry.0) && !NEUTRAL.contains(&entry.0));
-        first.is_some_and(|first| *first == (kind, Some(call)))
+        for &(known, known_call) in &self.entries {
+            if known == kind && known_call == Some(call) {
+                return true;
+            }
+            let is_outcome = !CALLS.contains(&known) && !NEUTRAL.contains(&known);
+            if is_outcome {
+                return false;
+            }
+        }
+        false
     }
+}
+
+/// Returns the latest of `time` and those of `others` that exist.
+pub(super) fn latest(time: Timestamp, others: impl IntoIterator<Item = Option<Timestamp>>) -> Timestamp {
+    others.into_iter().flatten().fold(time, Timestamp::max)
 }

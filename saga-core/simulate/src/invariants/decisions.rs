@@ -1,29 +1,41 @@
-//! Every action that a review offers changes something.
+//! The actions that a review offers.
 
 use super::commit::Commit;
 use crate::context::Context;
-use saga_model::journal::{Decision, Entry, Run};
+use saga_model::journal::{Decision, Entry, Review, Run};
 
-/// Finds a decision whose only result is the same review again.
-pub(super) async fn check(context: &Context, run: &Run, commit: &Commit) -> Option<String> {
+/// A decision does more than open the same review again.
+pub(super) async fn check_changes_something(context: &Context, run: &Run, commit: &Commit) -> Option<String> {
     let [.., settled, opened] = &run.reviews[..] else { return None };
-    let is_same = (settled.call, settled.reason, &settled.actions, &settled.last.code)
-        == (opened.call, opened.reason, &opened.actions, &opened.last.code);
-    // This retry does apply for the key again. The review tells the operator to end the key's holder first.
-    let needs_key = opened.last.code.as_deref() == Some("key_held");
-    if !is_same || needs_key || !commit.has("review_opened") {
+    if !commit.has("review_opened") || !is_same(settled, opened) {
+        return None;
+    }
+    // The review says that another run holds the exclusive key, and tells the operator to end that run first. A retry
+    // does apply for the exclusive key again, although it fails while the holder is open.
+    if opened.last.code.as_deref() == Some("key_held") {
         return None;
     }
     let entries = context.entries(run.id, run.length.saturating_sub(commit.entries.len() as u64 + 1)).await;
-    entries.windows(2).find_map(|pair| match pair {
-        // This retry is for use after a deploy has corrected the saga.
-        [Entry::ReviewSettled { decision: Decision::Retry, .. }, _] if run.reviews_a_leftover() => None,
-        [Entry::ReviewSettled { decision, .. }, Entry::ReviewOpened { .. }] => Some(format!(
+    for pair in entries.windows(2) {
+        let [Entry::ReviewSettled { decision, .. }, Entry::ReviewOpened { .. }] = pair else { continue };
+        // The body has left a provisional effect. That review offers a retry for use after a deploy has corrected the
+        // saga.
+        if matches!(decision, Decision::Retry) && run.reviews_a_leftover() {
+            continue;
+        }
+        return Some(format!(
             "a review of `{}` offers `{}`, which only opens the same review again: {}",
             run.saga,
             decision.action(),
             opened.last.message
-        )),
-        _ => None,
-    })
+        ));
+    }
+    None
+}
+
+fn is_same(one: &Review, other: &Review) -> bool {
+    one.call == other.call
+        && one.reason == other.reason
+        && one.actions == other.actions
+        && one.last.code == other.last.code
 }

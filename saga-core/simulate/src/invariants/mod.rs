@@ -1,8 +1,63 @@
 //! The invariants, and when each is checked.
 //!
-//! They compare the journals with the world and the simulator's own record, and return a message on a violation.
-//! `base`, `backoff`, `compounds`, `declarations`, `once`, `quarantines` and `violations` apply to every exploration, and
-//! the others need [`Explore::everything`](super::Explore::everything).
+//! An invariant compares the journals with the world and with the simulator's own record. It is a function named
+//! `check_*` that returns the message of a violation, or `None` if the rule holds or does not apply. An execution
+//! reports only its first violation, so the tables list the rules in the order in which they are checked.
+//!
+//! # In every exploration
+//!
+//! | when | module | rule |
+//! | --- | --- | --- |
+//! | an attempt starts | `base::attempts` | its worker holds the run, it is in the journal, and it overtakes no request |
+//! | | | no step is sent in an unwind, and only outstanding effects are undone, the latest first |
+//! | | `declarations` | the effects that it `requires` exist, and no undo passes a pivot |
+//! | | `backoff` | the backoff after the last failure has passed |
+//! | | `keys` | the service has neither stored a refusal under its key nor forgotten that key |
+//! | a step takes effect | `once` | a `once` key has one effect |
+//! | a review opens | `violations` | the saga has not violated a declaration |
+//! | a run is quarantined | `quarantines` | the cause is a crash loop or outdated code |
+//! | the end, after a restore | `restores` | no effect is doubled, left behind or missing unless a person is told |
+//! | the end | `base::end` | no run is quarantined, and a turn that has ended has a successor |
+//! | | `inbox` | no item was consumed twice |
+//! | | `base::effect_keys` | each call has a key of its own, and each effect has the key of a call |
+//! | | `base::final_state` | no run is stuck, or has completed after a cancel |
+//! | | `base::effects` | the world has exactly the effects that the journal records |
+//! | | `base::children` | parents and children agree, and each detached run has started |
+//! | | `base::unprovoked_reviews` | a fault explains each open review |
+//! | | `crate::long_steps` | a fault explains each missed heartbeat |
+//! | | `compounds` | a failed part or branch has left no effect in a completed run |
+//! | | `declarations` | a completed run has left no provisional effect |
+//! | | `once` | a `once` key has one effect |
+//! | | `crate::scheduled_start` | a cron schedule has started the runs that its overlap policy requires |
+//!
+//! A restore can leave runs that wait for a person. The rules after `restores` are then skipped.
+//!
+//! # With [`Explore::everything`](super::Explore::everything)
+//!
+//! | when | module | rule |
+//! | --- | --- | --- |
+//! | an attempt starts | `limits` | its rate and concurrency limits have capacity |
+//! | a commit is accepted | `pivots` | no step relies on an undone effect, and no pivot on a missing one |
+//! | | `pauses` | a paused run or saga sends no step |
+//! | | `exclusive` | an exclusive key has one holder, and passes to the oldest run without delay |
+//! | | `limits` | no step waits while its limit has capacity |
+//! | | `breakers` | nothing is sent during maintenance, and an open breaker keeps probing |
+//! | | `takeovers` | no review asks about a request that may still arrive |
+//! | | `timers` | waits, timers and steps are on time |
+//! | | `rewinds` | a rewind passes over no detached start |
+//! | | `versions` | an old worker completes no run that has calls of the new version |
+//! | | `turns` | a turn is stored with its labels |
+//! | | `decisions` | a decision does more than open the same review again |
+//! | one person rewinds or abandons | `approvals` | no affected effect needs two people |
+//! | the workers are idle | `reviews` | each discrepancy and awaited answer has a review, and none is spurious |
+//! | | `timers` | a late answer has not won against its timer |
+//! | | `rewinds` | a rewind has followed its preview, and has reset the published state |
+//! | | `accepted` | each request that can no longer be answered has a result |
+//! | no timer is left | `pauses` | a cancel or a deadline has ended the pause |
+//! | the end | `liveness` | each open run can make progress |
+//! | | `rewinds` | no undone branch has left a detached run |
+//! | | `versions` | a continued run has the deadline of its new version |
+//! | | `accepted` | each accepted action was processed |
 
 mod accepted;
 pub(super) mod approvals;
@@ -13,11 +68,11 @@ mod commit;
 pub(super) mod compounds;
 mod decisions;
 pub(super) mod declarations;
-pub(super) mod exclusive;
+mod exclusive;
 pub(super) mod inbox;
 pub(super) mod keys;
 pub(super) mod limits;
-pub(super) mod liveness;
+mod liveness;
 pub(super) mod once;
 pub(super) mod pauses;
 mod pivots;
@@ -36,6 +91,7 @@ pub(super) use commit::Commit;
 use super::context::Context;
 use super::record::Generation;
 use super::runs::Runs;
+use commit::AfterCommit;
 use saga_store::Append;
 
 /// Checks an accepted append in any exploration, and updates the record.
@@ -43,9 +99,12 @@ pub(super) async fn after_append(context: &Context, append: &Append, generation:
     if context.has_events && context.sagas.has_once() {
         context.with_run(append.run, |run| once::note_append(context, run, append, generation)).await.ok()?;
     }
-    append.entries.iter().find(|entry| entry.kind == "review_opened")?;
+    let opens_a_review = append.entries.iter().any(|entry| entry.kind == "review_opened");
+    if !opens_a_review {
+        return None;
+    }
     let runs = context.runs().await;
-    violations::check(context, &runs, runs.by_id(append.run)?)
+    violations::check_review(context, &runs, runs.by_id(append.run)?)
 }
 
 /// Checks a commit that the store has accepted, and updates the record.
@@ -65,23 +124,32 @@ pub(super) async fn after_commit(context: &Context, commit: &Commit) -> Option<S
     violation
 }
 
+/// The invariants of a commit, except the last one, which reads the store.
+const COMMIT_INVARIANTS: &[fn(&AfterCommit<'_>) -> Option<String>] = &[
+    pivots::check_sent_steps,
+    pauses::check_paused_run,
+    pauses::check_paused_saga,
+    exclusive::check_call,
+    exclusive::check_delay,
+    limits::check_delay,
+    breakers::check_maintenance_window,
+    breakers::check_probes,
+    takeovers::check_review_after_kill,
+    takeovers::check_requested_review,
+    timers::check_delay,
+    rewinds::check_detached_starts,
+    versions::check_completion_by_old_worker,
+    turns::check_labels,
+];
+
 async fn check_commit(context: &Context, runs: &Runs, commit: &Commit) -> Option<String> {
     let run = runs.by_id(commit.run)?;
-    pivots::check(context, runs, run, commit)
-        .or_else(|| pauses::check(context, runs, run, commit))
-        .or_else(|| exclusive::check(context, runs, run, commit))
-        .or_else(|| exclusive::check_delay(context, runs, run, commit))
-        .or_else(|| limits::check_delay(context, run, commit))
-        .or_else(|| breakers::check(context, run, commit))
-        .or_else(|| takeovers::check(context, run))
-        .or_else(|| takeovers::check_requested_review(context, run, commit))
-        .or_else(|| timers::check(context, run, commit))
-        .or_else(|| rewinds::check_starts(runs, run, commit))
-        .or_else(|| versions::check(context, run, commit))
-        .or_else(|| turns::check(runs, run, commit))
-        .or(decisions::check(context, run, commit).await)
+    let at = AfterCommit { context, runs, run, commit };
+    let violation = COMMIT_INVARIANTS.iter().find_map(|check| check(&at));
+    violation.or(decisions::check_changes_something(context, run, commit).await)
 }
 
+/// Checks a state in which the workers are idle and have consumed all input, and updates the record.
 pub(super) async fn when_settled(context: &Context, runs: &Runs) -> Option<String> {
     pauses::note_settled(context, runs);
     if !context.chooser.is_past_schedule() {
@@ -97,19 +165,26 @@ pub(super) async fn when_settled(context: &Context, runs: &Runs) -> Option<Strin
     if let Some(violation) = timers::check_late_answers(context, runs).await {
         return Some(violation);
     }
-    if let Some(violation) = rewinds::check(context, runs).await {
+    if let Some(violation) = rewinds::check_finished_rewinds(context, runs).await {
         return Some(violation);
     }
     accepted::check_requests(context, runs).await
 }
 
+/// Checks the end of a schedule with events.
 pub(super) async fn at_end(context: &Context, runs: &Runs) -> Option<String> {
     let reviews = context.open_reviews().await;
-    let violation = liveness::check(context, runs, &reviews)
-        .or_else(|| rewinds::check_races(runs))
-        .or_else(|| versions::check_deadlines(context, runs));
-    match violation {
-        None => accepted::check_inboxes(context, runs).await,
-        violation => violation,
+    if let Some(violation) = liveness::check_progress(context, runs, &reviews) {
+        return Some(violation);
     }
+    if let Some(violation) = rewinds::check_undone_branches(runs) {
+        return Some(violation);
+    }
+    if let Some(violation) = versions::check_deadlines(context, runs) {
+        return Some(violation);
+    }
+    if let Some(violation) = accepted::check_unreadable_signals(context, runs) {
+        return Some(violation);
+    }
+    accepted::check_actions(context, runs).await
 }

@@ -1,4 +1,4 @@
-//! The world never has two effects for one `once` key. The keys are computed from the inputs, not read from the claims.
+//! The effects of steps that declare `once`. Their `once` keys are computed from the inputs, not read from the claims.
 
 use crate::context::Context;
 use crate::record::{Call, Generation};
@@ -13,16 +13,19 @@ use std::time::Duration;
 /// The documented default of `ttl`.
 const REMEMBERED: Duration = Duration::from_secs(400 * 86_400);
 
+/// The world never has two effects for one `once` key.
 pub(crate) fn check(context: &Context, runs: &Runs) -> Option<String> {
     let mut seen = HashMap::new();
-    runs.iter().find_map(|run| {
-        run.steps().find_map(|(call, step)| {
-            let (name, key) = key_of_effect(context, run, call)?;
+    for run in runs.iter() {
+        for (call, step) in run.steps() {
+            let Some((name, once_key)) = once_key_of_effect(context, run, call) else { continue };
             let effect = format!("`{}` ({call}) of run {}", step.step, run.position);
-            let other = seen.insert(key, effect.clone())?;
-            Some(format!("two effects exist for the same `{name}`: {other} and {effect}"))
-        })
-    })
+            if let Some(other) = seen.insert(once_key, effect.clone()) {
+                return Some(format!("two effects exist for the same `{name}`: {other} and {effect}"));
+            }
+        }
+    }
+    None
 }
 
 /// Checks right after a step has taken effect, because an undo could hide a duplicate later.
@@ -35,19 +38,29 @@ pub(crate) async fn after_effect(context: &Context) {
     }
 }
 
-/// Returns the name and the digest of the call's key, if the call has an effect that counts for that key.
-fn key_of_effect(context: &Context, run: &Run, call: CallNumber) -> Option<(&'static str, String)> {
+/// Returns the name and the digest of the call's `once` key, if the call has an effect that counts for it.
+fn once_key_of_effect(context: &Context, run: &Run, call: CallNumber) -> Option<(&'static str, String)> {
     let step = run.step(call)?;
-    let once = context.declarations(run)?.once.get(&*step.step).filter(|_| context.has_effect(run, call))?;
-    let has_expired =
-        context.is_archived(run.id) && step.intended.plus(once.remembered.unwrap_or(REMEMBERED)) <= context.now();
-    let record = context.record();
-    if has_expired || record.unclaimed.contains(&(run.id, call)) || record.uncounted.contains(&(run.id, call)) {
+    let once = context.declarations(run)?.once.get(&*step.step)?;
+    if !context.has_effect(run, call) || is_outside_claims(context, (run.id, call)) {
+        return None;
+    }
+    // A run pays an invoice and is archived. When the claim's `ttl` has passed, the invoice can be paid again.
+    let expiry = step.intended.plus(once.remembered.unwrap_or(REMEMBERED));
+    if context.is_archived(run.id) && expiry <= context.now() {
         return None;
     }
     let evidence = step.needs.iter().chain(&step.consumes);
     let evidence = Vec::from_iter(evidence.filter_map(|call| Some((*call, run.step(*call)?.output()?.clone()))));
-    Some((once.name, once.key(&run.tenant, &InputReader::new(run.id, &step.inputs, &evidence).ok()?).ok()?))
+    let inputs = InputReader::new(run.id, &step.inputs, &evidence).ok()?;
+    Some((once.name, once.key(&run.tenant, &inputs).ok()?))
+}
+
+/// Whether no claim can cover the call's effect. A worker without `once` has sent it, for example, or an operator has
+/// reversed it by hand and released its claim.
+fn is_outside_claims(context: &Context, call: Call) -> bool {
+    let record = context.record();
+    record.unclaimed.contains(&call) || record.uncounted.contains(&call)
 }
 
 /// Records that an old worker sends a step, to which the deploy may have added `once`.
@@ -61,16 +74,24 @@ pub(crate) async fn note_old_request(context: &Context, call: Call, step: &str) 
     }
 }
 
+/// Records which effects count for their `once` keys after this append.
 pub(super) fn note_append(context: &Context, run: &Run, append: &Append, generation: Generation) {
     let is_denied = |call| run.claim(call).is_some_and(|claim| matches!(claim.status, ClaimStatus::Denied { .. }));
-    // By the time a new worker suspends or ends a run, each earlier effect has its claim or a review.
-    if generation == Generation::New && matches!(append.then, LeaseAction::Release(due) if due != Due::Now) {
+    // An old worker has sent a step without a claim, and a new worker continues the run. By the time that it suspends
+    // or ends the run, it has taken the claim, or has been denied it.
+    let suspends_or_ends = matches!(append.then, LeaseAction::Release(due) if due != Due::Now);
+    if generation == Generation::New && suspends_or_ends {
         context.record().unclaimed.retain(|(id, call)| *id != run.id || is_denied(*call));
     }
-    for pair in append.entries.windows(2).filter(|pair| (pair[0].kind, pair[1].kind) == ("review_settled", "step_done"))
-    {
-        // An operator has let the call stand for the holder's effect.
-        if let Some(call) = pair[1].call.filter(|call| is_denied(*call) && !context.has_effect(run, *call)) {
+    // A claim is denied, and an operator marks the call as applied, so that it stands for the holder's effect. The world
+    // gets an effect to agree with the journal, but that one is no duplicate.
+    for pair in append.entries.windows(2) {
+        let is_marked_applied = pair[0].kind == "review_settled" && pair[1].kind == "step_done";
+        if is_marked_applied
+            && let Some(call) = pair[1].call
+            && is_denied(call)
+            && !context.has_effect(run, call)
+        {
             context.record().uncounted.insert((run.id, call));
             context.world.restore(&context.world_key(run, call));
         }

@@ -1,34 +1,65 @@
 //! After a restore, no effect is doubled, left behind or missing unless a person is told.
+//!
+//! An *unaware* worker is one that continues after a restore without having read the recovery. A run is *listed* if the
+//! recovery shows it to the operator as unguarded, because such a worker has advanced it.
 
 use crate::backups::Loss;
 use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs, signal_waits};
-use saga_model::journal::{Phase, Reason};
+use saga_model::journal::{Phase, Reason, StepState};
 use saga_model::recovery::Concern;
 use saga_model::run::{CallNumber, RunId};
 use saga_store::ReviewRow;
 
-/// Describes each effect that the world has and the journals do not account for, or the reverse. Each comes with the
-/// run that answers for it, unless that has yet to start.
-pub(crate) fn differences(context: &Context, runs: &Runs, loss: &Loss) -> Vec<(Option<RunId>, String)> {
-    let steps = || runs.iter().flat_map(|run| run.steps().map(move |(call, step)| (run, call, step)));
-    let is_known = |key: &str| {
-        steps().any(|(run, call, step)| {
-            let may_exist = step.may_have_an_effect() || step.consumed_by.is_some() || run.has_failed_in_doubt(call);
-            may_exist && context.world_key(run, call) == key
-        })
-    };
-    let unknown = loss.calls.iter().filter(|call| context.world.has_effect(&call.key) && !is_known(&call.key));
-    let unknown = unknown.map(|call| {
-        let run = call.runs.iter().copied().find(|run| runs.by_id(*run).is_some());
-        (run, format!("the effect of `{}` from the lost period exists, but no journal has it", call.step))
-    });
-    let undone = steps().filter(|(run, call, step)| {
-        let is_relied_on = step.is_unsettled() && runs.relies_on(run.id, *call) && !step.transactional;
-        is_relied_on && !context.has_effect(run, *call) && context.world.was_reverted(&context.world_key(run, *call))
-    });
-    let describe = |step| format!("`{step}` was undone in the lost period, but the run relies on it");
-    unknown.chain(undone.map(|(run, _, step)| (Some(run.id), describe(&step.step)))).collect()
+/// No effect or undo exists twice, unless an unaware worker has doubled it and a person is told about its run.
+pub(crate) fn check_doubles(context: &Context, runs: &Runs, loss: &Loss) -> Option<String> {
+    for Double { run, call, step, key, count } in doubles(context, runs) {
+        // The counts were recorded until that worker's death, so they do not cover a later repetition.
+        let is_from_unaware_worker = loss.doubled.get(&key).is_some_and(|recorded| count <= *recorded);
+        let is_under_review = run.open_review().is_some_and(|review| Concern::of(&review.last) == Some(Concern::Twice));
+        let is_person_told = is_under_review || loss.unguarded.contains(&run.id);
+        if !is_from_unaware_worker || !is_person_told {
+            return Some(format!("`{step}` ({call}) or its undo took effect again after the restore"));
+        }
+    }
+    None
+}
+
+/// The journals agree with the world, except in a run that is listed or that a person can still put right.
+pub(crate) fn check_differences(context: &Context, runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> Option<String> {
+    for Difference { run, description } in differences(context, runs, loss) {
+        if run.is_some_and(|run| is_listed(runs, loss, run)) {
+            continue;
+        }
+        // A restored run stops at a review before it reaches the charge that it made in the lost period. It can still
+        // find that charge. So can a run that has yet to start again.
+        let can_continue = run.is_none_or(|run| is_family_open(runs, reviews, run));
+        if can_continue && awaits_a_person(runs, reviews, loss) {
+            continue;
+        }
+        return Some(description);
+    }
+    None
+}
+
+/// Whether the run or one of its ancestors is listed.
+fn is_listed(runs: &Runs, loss: &Loss, id: RunId) -> bool {
+    runs.lineage(id).any(|run| loss.unguarded.contains(&run.id))
+}
+
+/// Whether the run, or any other with the same root, is open or has an open review.
+fn is_family_open(runs: &Runs, reviews: &[ReviewRow], id: RunId) -> bool {
+    let mut family = runs.iter().filter(|run| runs.root(run.id) == runs.root(id));
+    family.any(|run| run.is_open() || reviews.iter().any(|review| review.run == run.id))
+}
+
+/// Returns whether a review is open, or the open recovery lists a run that waits for a signal.
+pub(crate) fn awaits_a_person(runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> bool {
+    if reviews.iter().any(|review| review.reason != Reason::AnswerWanted) {
+        return true;
+    }
+    // The restore may have erased the signal, which a person then has to send again.
+    !loss.is_finished && runs.iter().any(|run| run.is_forward() && signal_waits(run).next().is_some())
 }
 
 /// An effect or an undo that exists more than once.
@@ -43,48 +74,54 @@ pub(crate) struct Double<'a> {
 
 pub(crate) fn doubles<'a>(context: &Context, runs: &'a Runs) -> Vec<Double<'a>> {
     let mut doubles = Vec::new();
-    for run in runs.iter() {
-        for (call, step) in run.steps() {
-            for phase in [Phase::Forward, Phase::Undo] {
-                let key = context.world.sent_as(&run.key(call, phase));
-                let count = context.world.count(&key);
-                if count > 1 {
-                    doubles.push(Double { run, call, step: &step.step, key, count });
-                }
+    for (run, call, step) in all_steps(runs) {
+        for phase in [Phase::Forward, Phase::Undo] {
+            let key = context.world.sent_as(&run.key(call, phase));
+            let count = context.world.count(&key);
+            if count > 1 {
+                doubles.push(Double { run, call, step: &step.step, key, count });
             }
         }
     }
     doubles
 }
 
-/// Finds an effect or an undo that exists twice. Only an unaware worker may cause one, and its run must be named.
-pub(crate) fn check_doubles(context: &Context, runs: &Runs, loss: &Loss) -> Option<String> {
-    for Double { run, call, step, key, count } in doubles(context, runs) {
-        let is_from_unaware_worker = loss.doubled.get(&key).is_some_and(|recorded| count <= *recorded);
-        let is_named = loss.unguarded.contains(&run.id)
-            || run.open_review().is_some_and(|review| Concern::of(&review.last) == Some(Concern::Twice));
-        if !(is_from_unaware_worker && is_named) {
-            return Some(format!("`{step}` ({call}) or its undo took effect again after the restore"));
+/// An effect that the world has and the journals do not account for, or the reverse.
+pub(crate) struct Difference {
+    /// The run that had the call, or else the nearest one that led to it. `None` if none of them has started again.
+    run: Option<RunId>,
+    description: String,
+}
+
+pub(crate) fn differences(context: &Context, runs: &Runs, loss: &Loss) -> Vec<Difference> {
+    let mut differences = Vec::new();
+    for lost in &loss.calls {
+        if context.world.has_effect(&lost.key) && !is_in_a_journal(context, runs, &lost.key) {
+            let run = lost.runs.iter().copied().find(|run| runs.by_id(*run).is_some());
+            let description =
+                format!("the effect of `{}` from the lost period exists, but no journal has it", lost.step);
+            differences.push(Difference { run, description });
         }
     }
-    None
+    for (run, call, step) in all_steps(runs) {
+        // The undo of a transactional step is in the database, so the restore has reversed it too.
+        let is_relied_on = step.is_unsettled() && runs.relies_on(run.id, call) && !step.transactional;
+        if is_relied_on && !context.has_effect(run, call) && context.world.was_reverted(&context.world_key(run, call)) {
+            let description = format!("`{}` was undone in the lost period, but the run relies on it", step.step);
+            differences.push(Difference { run: Some(run.id), description });
+        }
+    }
+    differences
 }
 
-/// Finds a difference that no open run or review of its own family can still resolve, unless its run is listed.
-pub(crate) fn check_differences(context: &Context, runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> Option<String> {
-    let is_open = |id: RunId| {
-        let mut family = runs.iter().filter(|run| runs.root(run.id) == runs.root(id));
-        family.any(|run| run.is_open() || reviews.iter().any(|review| review.run == run.id))
-    };
-    let is_listed = |id: RunId| runs.lineage(id).any(|run| loss.unguarded.contains(&run.id));
-    let is_excused = |run: Option<RunId>| {
-        awaits_a_person(runs, reviews, loss) && run.is_none_or(is_open) || run.is_some_and(is_listed)
-    };
-    differences(context, runs, loss).into_iter().find(|(run, _)| !is_excused(*run)).map(|(_, difference)| difference)
+/// Whether some journal says that the effect with this key exists, or may exist.
+fn is_in_a_journal(context: &Context, runs: &Runs, key: &str) -> bool {
+    all_steps(runs).any(|(run, call, step)| {
+        let may_exist = step.may_have_an_effect() || step.consumed_by.is_some() || run.has_failed_in_doubt(call);
+        may_exist && context.world_key(run, call) == key
+    })
 }
 
-/// Returns whether a review is open, or the open recovery lists a run that waits for a signal.
-pub(crate) fn awaits_a_person(runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> bool {
-    let waits = || runs.iter().any(|run| run.is_forward() && signal_waits(run).next().is_some());
-    reviews.iter().any(|review| review.reason != Reason::AnswerWanted) || !loss.is_finished && waits()
+fn all_steps(runs: &Runs) -> impl Iterator<Item = (&RunSnapshot, CallNumber, &StepState)> {
+    runs.iter().flat_map(|run| run.steps().map(move |(call, step)| (run, call, step)))
 }

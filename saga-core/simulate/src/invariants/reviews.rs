@@ -9,44 +9,83 @@ use saga_store::{Page, ReviewRow};
 
 pub(super) async fn check(context: &Context, runs: &Runs) -> Option<String> {
     let all = context.store.reviews(false, Page::first(LONGEST_BATCH)).await.ok()?;
+    if let Some(violation) = check_discrepancies_have_reviews(context, runs, &all) {
+        return Some(violation);
+    }
+    let open: Vec<&ReviewRow> = all.iter().filter(|review| review.settled.is_none()).collect();
+    for review in &open {
+        let Some(run) = runs.by_id(review.run) else { continue };
+        let violation = if review.reason == Reason::AnswerWanted {
+            check_answer_is_awaited(run, review)
+        } else {
+            check_effect_is_missing(context, run, review)
+        };
+        if violation.is_some() {
+            return violation;
+        }
+    }
+    runs.iter().find_map(|run| check_waits_have_reviews(context, run, &open))
+}
+
+/// Each discrepancy that an event has caused since the last check has a review, which may be settled by now.
+fn check_discrepancies_have_reviews(context: &Context, runs: &Runs, all: &[ReviewRow]) -> Option<String> {
     let needed = std::mem::take(&mut context.record().needs_review);
     for ((id, call), reason) in needed {
-        let has_review =
-            all.iter().any(|review| (review.run, review.call, review.reason) == (id, Some(call), Reason::Discrepancy));
-        if !has_review && runs.relies_on(id, call) && !context.is_archived(id) {
+        let has_review = all
+            .iter()
+            .any(|review| review.run == id && review.call == Some(call) && review.reason == Reason::Discrepancy);
+        // Nobody needs to be asked about a payment that the run is undoing anyway, or whose run has been archived.
+        let matters = runs.relies_on(id, call) && !context.is_archived(id);
+        if matters && !has_review {
             let step = &runs.by_id(id)?.step(call)?.step;
             return Some(format!("no review asks about `{step}` ({call}), although {reason}"));
         }
     }
-    let open: Vec<&ReviewRow> = all.iter().filter(|review| review.settled.is_none()).collect();
-    let spurious = open.iter().find_map(|review| check_spurious(context, runs.by_id(review.run)?, review));
-    spurious.or_else(|| runs.iter().find_map(|run| check_missing(context, run, &open)))
+    None
 }
 
-fn check_spurious(context: &Context, run: &RunSnapshot, review: &ReviewRow) -> Option<String> {
-    let (call, step) = (review.call?, review.step.as_deref()?);
-    if review.reason == Reason::AnswerWanted {
-        let is_awaited = run.is_forward() && run.open_waits().any(|(open, _)| open == call);
-        return (!is_awaited).then(|| format!("a review asks for `{step}`, which `{}` no longer waits for", run.saga));
+/// A review that asks for a signal is open only while the run waits for that signal.
+fn check_answer_is_awaited(run: &RunSnapshot, review: &ReviewRow) -> Option<String> {
+    let call = review.call?;
+    let signal = review.step.as_deref()?;
+    if run.is_forward() && run.open_waits().any(|(open, _)| open == call) {
+        return None;
     }
-    let record = context.record();
-    let is_explained = record.missing.contains(&(run.id, call)) || record.ambiguous.contains(&(run.id, call));
-    let says_missing = review.last.code.as_deref() == Some(Discrepancy::OnlyHere.name());
-    (says_missing && !is_explained && context.has_effect(run, call)).then(|| {
-        format!(
-            "a review lists the effect of `{step}` ({call}) as missing, but the effect exists: the provider's failure \
-             report was about an earlier attempt"
-        )
-    })
+    Some(format!("a review asks for `{signal}`, which `{}` no longer waits for", run.saga))
 }
 
-fn check_missing(context: &Context, run: &RunSnapshot, open: &[&ReviewRow]) -> Option<String> {
+/// A review does not report an effect as missing that exists.
+fn check_effect_is_missing(context: &Context, run: &RunSnapshot, review: &ReviewRow) -> Option<String> {
+    let call = review.call?;
+    let step = review.step.as_deref()?;
+    let says_missing = review.last.code.as_deref() == Some(Discrepancy::OnlyHere.name());
+    if !says_missing || !context.has_effect(run, call) {
+        return None;
+    }
+    // The provider has lost the effect earlier, or has sent a failure report that can be about the successful attempt.
+    let record = context.record();
+    if record.missing.contains(&(run.id, call)) || record.ambiguous.contains(&(run.id, call)) {
+        return None;
+    }
+    Some(format!(
+        "a review lists the effect of `{step}` ({call}) as missing, but the effect exists: the provider's failure \
+         report was about an earlier attempt"
+    ))
+}
+
+/// A run that waits for a signal from a person has an open review that asks for it.
+fn check_waits_have_reviews(context: &Context, run: &RunSnapshot, open: &[&ReviewRow]) -> Option<String> {
+    let declared = context.declarations(run)?;
     // A wait that started under another version gets its review only when a new worker loads the run.
-    let declared =
-        context.declarations(run).filter(|_| run.is_forward() && context.record().rollout == Rollout::None)?;
-    signal_waits(run).find_map(|(call, name)| {
-        let has_review = open.iter().any(|review| (review.run, review.call) == (run.id, Some(call)));
-        (!has_review && declared.asked.iter().any(|signal| WaitName(name).is_for(signal)))
-            .then(|| format!("`{}` waits for a person to send `{name}`, but no review asks for it", run.saga))
-    })
+    if !run.is_forward() || context.record().rollout != Rollout::None {
+        return None;
+    }
+    for (call, name) in signal_waits(run) {
+        let is_from_a_person = declared.asked.iter().any(|signal| WaitName(name).is_for(signal));
+        let has_review = open.iter().any(|review| review.run == run.id && review.call == Some(call));
+        if is_from_a_person && !has_review {
+            return Some(format!("`{}` waits for a person to send `{name}`, but no review asks for it", run.saga));
+        }
+    }
+    None
 }
