@@ -105,7 +105,9 @@ impl Context {
     }
 
     pub(crate) fn take_backup(&self) {
-        self.backups().into_iter().for_each(|mut backups| backups.take(&self.clock));
+        if let Some(mut backups) = self.backups() {
+            backups.take(&self.clock);
+        }
     }
 
     /// Returns what the restore has erased, once it has happened.
@@ -127,7 +129,8 @@ impl Context {
         let prepared = self.sagas.prepare_run(generation, self.now(), delay);
         let mut prepared = prepared.map_err(|error| format!("the saga cannot be started: {error}"))?;
         if self.backups.is_some() {
-            (prepared.new.run, prepared.run.id) = (FIXED_ID, FIXED_ID);
+            prepared.new.run = FIXED_ID;
+            prepared.run.id = FIXED_ID;
         }
         Ok(prepared)
     }
@@ -144,8 +147,9 @@ impl Context {
         let period = self.sagas.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max();
         let delay = self.lease * 4 + period.unwrap_or_default() * 2;
         self.record().excuse_until(self.now().plus(delay));
-        // The worker may have taken a permit without starting its attempt, so polls must resume when that permit
-        // expires. Schedules of earlier versions keep their pace, which their long lease excuses.
+        // A worker takes a permit, and dies before it starts the attempt. The runs that wait at the limit must poll again
+        // when that permit expires. Saved schedules of earlier versions must keep their choice points, and their lease
+        // is long enough to cover the delay.
         if let Some(period) = period
             && self.chooser.mode.version >= Version::V3
         {
@@ -167,11 +171,15 @@ impl Context {
     /// Like [`Context::disconnect`], for an outage that is longer by `extra`.
     pub(crate) async fn disconnect_for(&self, worker: u32, extra: Duration) {
         self.excuse_lost_worker();
-        self.record().excused_until.iter_mut().for_each(|until| *until = until.plus(extra));
+        if let Some(until) = &mut self.record().excused_until {
+            *until = until.plus(extra);
+        }
         self.pace().add_outage(self.now().plus(extra));
         self.chooser.disconnect(worker, self.lease * 2 + extra);
         // Drop the leases now. Under a long lease, the step would otherwise time out before its lease expired.
-        self.workers().get(worker as usize - 1).into_iter().for_each(|engine| engine.lose_leases());
+        if let Some(engine) = self.workers().get(worker as usize - 1) {
+            engine.lose_leases();
+        }
         self.chooser.gate(worker).await;
     }
 
@@ -183,10 +191,11 @@ impl Context {
         locked(&self.workers).push(Arc::downgrade(worker));
     }
 
+    /// Whether the run is leased to a worker that is neither dead nor frozen.
     pub(crate) fn has_healthy_worker(&self, row: &RunRow) -> bool {
-        let position = |id| self.workers().iter().position(|known| known.worker() == id);
-        let number = row.worker.as_ref().and_then(position).and_then(|index| u32::try_from(index + 1).ok());
-        number.is_some_and(|number| self.chooser.is_healthy(number))
+        let Some(id) = &row.worker else { return false };
+        let Some(index) = self.workers().iter().position(|known| known.worker() == id) else { return false };
+        u32::try_from(index + 1).is_ok_and(|number| self.chooser.is_healthy(number))
     }
 
     pub(crate) fn operator(&self, name: &str, kind: ActorKind) -> Operator {
@@ -211,8 +220,9 @@ impl Context {
             let is_endless =
                 self.definitions.get(&*row.definition.saga).is_some_and(|definition| definition.is_endless());
             let turn = if is_endless { self.with_run(row.run, |run| run.turn).await.unwrap_or(1) } else { 1 };
-            // Two runs can start at the same virtual time, so the turn and the key break ties.
-            rows.push(((!row.key.starts_with(KEY), row.created, turn), row));
+            // Two runs can start at the same virtual time, so the turn and the start key break ties.
+            let is_explored = row.key.starts_with(KEY);
+            rows.push(((!is_explored, row.created, turn), row));
         }
         rows.sort_by(|(left, one), (right, other)| (left, &one.key).cmp(&(right, &other.key)));
         rows.into_iter().map(|(_, row)| row).collect()
@@ -259,7 +269,11 @@ impl Context {
 
     /// Returns when a worker must next poll the cron schedule, if there is one.
     pub(crate) async fn schedule_due(&self) -> Option<Timestamp> {
-        let (now, schedules) = (self.now(), self.store.schedules().filter(|_| self.is_scheduled)?);
+        if !self.is_scheduled {
+            return None;
+        }
+        let now = self.now();
+        let schedules = self.store.schedules()?;
         let row = schedules.schedules_from("", 1).await.ok()?.pop()?;
         if schedules.due_schedules(None, now, 1).await.ok()?.is_empty() { row.due } else { Some(now) }
     }
@@ -303,8 +317,9 @@ impl Context {
     pub(crate) fn keyed_limit_of(&self, run: &Run, call: CallNumber) -> Option<KeyedLimit> {
         let step = run.step(call)?;
         let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
-        let key = self.declarations(run)?.limit_keys.get(&*step.step);
-        Some((self.limit_of(run, &step.step)?, key.map(|key| limit_key(*key, run.id, &step.inputs, &evidence))))
+        let limit = self.limit_of(run, &step.step)?;
+        let compute = self.declarations(run)?.limit_keys.get(&*step.step);
+        Some((limit, compute.map(|compute| limit_key(*compute, run.id, &step.inputs, &evidence))))
     }
 
     pub(crate) fn contract_named(&self, run: &Run, step: &str) -> Option<&'static StepContract> {
@@ -342,7 +357,8 @@ impl Context {
 
     /// Builds the inbox item for a choice that is a cancel or a signal.
     pub(crate) fn item(&self, run: RunId, choice: Choice) -> Option<InboxPost> {
-        let (by, note) = ("the test".to_owned(), "simulated".to_owned());
+        let by = "the test".to_owned();
+        let note = "simulated".to_owned();
         let (kind, body) = match choice {
             Choice::Cancel => {
                 let mut command = Command::Cancel { by: by.clone(), reason: note.clone() };
@@ -360,7 +376,9 @@ impl Context {
     pub(crate) async fn post(&self, item: InboxPost) {
         // The store refuses an item that arrives too late, which is normal.
         let _ = self.store.commit(vec![Write::Post(item)]).await;
-        self.backups().into_iter().for_each(|mut backups| backups.messages += 1);
+        if let Some(mut backups) = self.backups() {
+            backups.messages += 1;
+        }
         self.take_backup();
         self.chooser.wake_driver.notify_one();
     }

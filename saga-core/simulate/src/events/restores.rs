@@ -1,4 +1,11 @@
 //! Resets the store to an earlier commit while the world keeps its effects, and plays the operator of the recovery.
+//!
+//! The recovery starts in one of three ways:
+//!
+//! - *At once*, before any worker runs again.
+//! - *Late*: the workers continue without a recovery, but it starts before they send an effect or end a run.
+//! - With an *unaware worker*: the recovery has started, but a worker continues for some seconds without having read it,
+//!   and may double effects.
 
 use crate::backups::{Loss, LostCall, MAX_RESTORES};
 use crate::choice::Choice;
@@ -7,7 +14,9 @@ use crate::context::Context;
 use crate::invariants::base::keys_of;
 use crate::invariants::restores::{differences, doubles};
 use crate::record::Record;
+use crate::runs::Runs;
 use saga_engine::{Client, ClientError};
+use saga_model::definition::Definition;
 use saga_model::journal::{Decision, Phase};
 use saga_model::recovery::{Concern, PROPAGATION, Recovery};
 use saga_model::run::Timestamp;
@@ -20,87 +29,108 @@ const TICK: Duration = Duration::from_millis(1);
 
 /// Returns a restore of each backup, unless the execution has had all its restores.
 pub(crate) fn options(context: &Context) -> Vec<Choice> {
-    let count =
-        context.backups().filter(|backups| backups.restores < MAX_RESTORES).map_or(0, |backups| backups.taken.len());
-    (0..count).map(|backup| Choice::Event(Kind::Restore.of(backup))).collect()
+    let Some(backups) = context.backups() else { return Vec::new() };
+    if backups.restores >= MAX_RESTORES {
+        return Vec::new();
+    }
+    (0..backups.taken.len()).map(|backup| Choice::Event(Kind::Restore.of(backup))).collect()
 }
 
 /// Kills the workers, restores the backup, and starts a recovery.
 pub(super) async fn perform(context: &Context, event: Event) -> Result<(), ClientError> {
-    let (runs, mut loss) = (context.runs().await, context.loss().unwrap_or_default());
-    for run in runs.iter() {
-        for (call, step) in run.steps().filter(|(_, step)| step.child.is_none()) {
-            // The effects of transactional steps are in the database.
-            if step.transactional {
-                context.world.lose(&context.world_key(run, call));
-            }
-            let sent = [Phase::Forward, Phase::Undo].into_iter().filter(|phase| step.attempts(*phase).started > 0);
-            loss.requests.extend(sent.map(|phase| run.key(call, phase)));
-            let (key, runs) = (context.world_key(run, call), runs.origins(run.id).collect());
-            loss.calls.push(LostCall { key, step: step.step.clone(), runs });
-        }
-    }
-    let since = {
-        let Some(mut backups) = context.backups() else { return Ok(()) };
-        backups.restores += 1;
-        backups.taken.truncate(usize::from(event.run) + 1);
-        let backup = &backups.taken[usize::from(event.run)];
-        backups.live.reset_to(&backup.store);
-        loss.has_messages |= backup.messages < backups.messages;
-        backup.at
-    };
+    let runs = context.runs().await;
+    let mut loss = context.loss().unwrap_or_default();
+    note_lost_calls(context, &runs, &mut loss);
+    remove_transactional_effects(context, &runs);
+    let Some(since) = reset_store(context, usize::from(event.run), &mut loss) else { return Ok(()) };
     kill_workers(context);
     context.forget_journals();
-    {
-        let mut record = context.record();
-        let (faults, attempt_starts) = (std::mem::take(&mut record.faults), std::mem::take(&mut record.attempt_starts));
-        *record = Record {
-            faults,
-            attempt_starts,
-            has_direct_claims: record.has_direct_claims,
-            jumped_to: record.jumped_to,
-            ..Record::default()
-        };
+    reset_record(context);
+    add_transactional_effects(context, &context.runs().await);
+    let may_be_late = context.restores() == 1 && !context.is_scheduled;
+    start_recovery(context, loss, since, may_be_late).await
+}
+
+/// Adds the steps of all runs to `loss`, because the restore may erase any of them.
+fn note_lost_calls(context: &Context, runs: &Runs, loss: &mut Loss) {
+    for run in runs.iter() {
+        for (call, step) in run.steps().filter(|(_, step)| step.child.is_none()) {
+            for phase in [Phase::Forward, Phase::Undo] {
+                if step.attempts(phase).started > 0 {
+                    loss.requests.insert(run.key(call, phase));
+                }
+            }
+            let key = context.world_key(run, call);
+            loss.calls.push(LostCall { key, step: step.step.clone(), runs: runs.origins(run.id).collect() });
+        }
     }
-    for run in context.runs().await.iter() {
-        let committed =
-            run.steps().filter(|(_, step)| step.transactional && step.output().is_some() && step.undone.is_none());
-        committed.for_each(|(call, _)| context.world.add(&context.world_key(run, call)));
-    }
-    start_recovery(context, loss, since, context.restores() == 1 && !context.is_scheduled).await
+}
+
+/// Resets the store to the backup with this index, and returns the time of that backup.
+fn reset_store(context: &Context, index: usize, loss: &mut Loss) -> Option<Timestamp> {
+    let mut backups = context.backups()?;
+    backups.restores += 1;
+    backups.taken.truncate(index + 1);
+    let backup = &backups.taken[index];
+    backups.live.reset_to(&backup.store);
+    loss.has_messages |= backup.messages < backups.messages;
+    Some(backup.at)
 }
 
 fn kill_workers(context: &Context) {
-    (1..).zip(context.workers()).for_each(|(worker, _)| context.chooser.retire(worker));
+    for (number, _) in (1..).zip(context.workers()) {
+        context.chooser.retire(number);
+    }
 }
 
+/// Clears the record, except for what a restore does not change: the services, the clock and the workers' settings.
+fn reset_record(context: &Context) {
+    let mut record = context.record();
+    let Record { faults, attempt_starts, has_direct_claims, jumped_to, .. } = std::mem::take(&mut *record);
+    *record = Record { faults, attempt_starts, has_direct_claims, jumped_to, ..Record::default() };
+}
+
+/// The effects of transactional steps are in the database, so a restore erases them too.
+fn remove_transactional_effects(context: &Context, runs: &Runs) {
+    for run in runs.iter() {
+        for (call, step) in run.steps() {
+            if step.transactional && step.child.is_none() {
+                context.world.lose(&context.world_key(run, call));
+            }
+        }
+    }
+}
+
+/// Recreates the effects of the transactional steps that the backup has.
+fn add_transactional_effects(context: &Context, restored: &Runs) {
+    for run in restored.iter() {
+        for (call, step) in run.steps() {
+            if step.transactional && step.output().is_some() && step.undone.is_none() {
+                context.world.add(&context.world_key(run, call));
+            }
+        }
+    }
+}
+
+/// Chooses how the operator starts the recovery, and stores it. If it starts late or with an unaware worker,
+/// [`start_late`] stores it instead.
 async fn start_recovery(
     context: &Context,
     mut loss: Loss,
     since: Timestamp,
     may_be_late: bool,
 ) -> Result<(), ClientError> {
-    // The operator makes only truthful statements. The calls of a single, sequential run cannot swap their claims.
-    let [finish, trust, late, unaware] =
-        [Kind::FinishRecovery, Kind::TrustClaims, Kind::LateRecovery, Kind::UnawareWorker]
-            .map(|kind| Choice::Event(kind.event()));
-    let is_alone = context.definitions.values().all(|saga| !saga.is_endless() && saga.children().next().is_none());
-    let may_trust = context.sagas.has_once() && is_alone && !context.has_branches && !context.is_scheduled;
-    let options = [
-        (Choice::Go, true),
-        (finish, !loss.has_messages),
-        (trust, may_trust),
-        (late, may_be_late),
-        (unaware, may_be_late),
-    ];
-    let options = options.into_iter().filter_map(|(choice, is_possible)| is_possible.then_some(choice));
-    let statement = context.choose(None, "the store is restored".to_owned(), options.collect()).await;
-    loss.is_finished = statement == Some(finish);
-    loss.has_unaware_worker |= statement == Some(unaware);
-    let until = context.backups().and_then(|mut backups| backups.unread.take()).unwrap_or_else(|| context.now());
+    let options = recovery_options(context, &loss, may_be_late);
+    let choice = context.choose(None, "the store is restored".to_owned(), options).await;
+    let is_chosen = |kind: Kind| choice == Some(Choice::Event(kind.event()));
+    loss.is_finished = is_chosen(Kind::FinishRecovery);
+    loss.has_unaware_worker |= is_chosen(Kind::UnawareWorker);
+    let mut until = context.now();
     if let Some(mut backups) = context.backups() {
+        // If an unaware worker has run, the recovery counts as started before that worker's first commit.
+        until = backups.unread.take().unwrap_or(until);
         backups.loss = Some(loss);
-        if statement == Some(late) || statement == Some(unaware) {
+        if is_chosen(Kind::LateRecovery) || is_chosen(Kind::UnawareWorker) {
             backups.unnoticed = Some(since);
             context.clock.skip(TICK);
             return Ok(());
@@ -108,21 +138,47 @@ async fn start_recovery(
     }
     let Some(registers) = context.store.registers() else { return Ok(()) };
     let mut started = Recovery::new(recovery::read(registers).await?.as_ref(), since, until, "operator", "simulated");
-    started.finished = (statement == Some(finish)).then(|| context.now());
-    started
-        .trusted_sagas
-        .extend(context.runs().await.first().filter(|_| statement == Some(trust)).map(|run| run.saga.clone()));
+    started.finished = if is_chosen(Kind::FinishRecovery) { Some(context.now()) } else { None };
+    if let Some(explored) = context.runs().await.first()
+        && is_chosen(Kind::TrustClaims)
+    {
+        started.trusted_sagas.insert(explored.saga.clone());
+    }
     recovery::update(registers, |_| started.clone()).await?;
     #[cfg(feature = "schedules")]
     backfill(context, started.lost).await?;
     Ok(())
 }
 
+/// Returns the ways to start a recovery. The operator makes only truthful statements.
+fn recovery_options(context: &Context, loss: &Loss, may_be_late: bool) -> Vec<Choice> {
+    let mut options = vec![Choice::Go];
+    // An operator who finishes the recovery states that no signal or cancel is missing.
+    if !loss.has_messages {
+        options.push(Choice::Event(Kind::FinishRecovery.event()));
+    }
+    // In a single, sequential run, no other call can have taken a `once` claim in the lost period.
+    if context.sagas.has_once() && is_single_sequential_run(context) {
+        options.push(Choice::Event(Kind::TrustClaims.event()));
+    }
+    if may_be_late {
+        options.push(Choice::Event(Kind::LateRecovery.event()));
+        options.push(Choice::Event(Kind::UnawareWorker.event()));
+    }
+    options
+}
+
+fn is_single_sequential_run(context: &Context) -> bool {
+    let starts_no_run = context.definitions.values().all(|saga| !saga.is_endless() && saga.children().next().is_none());
+    starts_no_run && !context.has_branches && !context.is_scheduled
+}
+
 /// Records the start of an attempt, if its worker is unaware.
 pub(crate) async fn note_attempt(context: &Context, phase: Phase, key: &str) {
-    // The attempt may be an undo that removes one of two effects.
+    // The attempt may be an undo that removes one of two effects, so count them first.
     note_doubles(context).await;
-    if let Some(loss) = context.backups().as_mut().and_then(|backups| backups.loss_of_unaware_worker())
+    if let Some(mut backups) = context.backups()
+        && let Some(loss) = backups.loss_of_unaware_worker()
         && phase != Phase::Check
         && loss.requests.contains(key)
     {
@@ -132,12 +188,15 @@ pub(crate) async fn note_attempt(context: &Context, phase: Phase, key: &str) {
 
 /// Records the effects and undos that exist twice, if an unaware worker is running. Its requests in flight count too.
 async fn note_doubles(context: &Context) {
-    if context.backups().is_none_or(|mut backups| backups.loss_of_unaware_worker().is_none()) {
+    let is_unaware_worker_running =
+        context.backups().is_some_and(|mut backups| backups.loss_of_unaware_worker().is_some());
+    if !is_unaware_worker_running {
         return;
     }
-    let (world, runs) = (&context.world, context.runs().await);
-    let mut backups = context.backups();
-    let Some(loss) = backups.as_mut().and_then(|backups| backups.loss_of_unaware_worker()) else { return };
+    let runs = context.runs().await;
+    let Some(mut backups) = context.backups() else { return };
+    let Some(loss) = backups.loss_of_unaware_worker() else { return };
+    let world = &context.world;
     for key in runs.iter().flat_map(|run| keys_of(world, run)) {
         let count = world.count(&key) + u32::from(world.is_in_flight(&key));
         if count > 1 {
@@ -153,20 +212,24 @@ pub(crate) async fn start_late(context: &Context) -> bool {
     kill_workers(context);
     context.excuse_lost_worker();
     context.clock.skip(TICK);
-    let start = async {
-        start_recovery(context, context.loss().unwrap_or_default(), since, false).await?;
-        let unguarded = context.person().unguarded_runs().await?;
-        if let Some(loss) = context.backups().as_mut().and_then(|backups| backups.loss.as_mut()) {
-            loss.unguarded = unguarded.iter().map(|listed| listed.run).collect();
-        }
-        // Simulated workers lack the task that does this.
-        let Some(recovery) = recovery::of(&*context.store).await? else { return Ok(()) };
-        Client::new(context.store.clone()).wake_changed_runs(recovery.lost).await
-    };
-    if let Err(error) = start.await {
+    if let Err(error) = recover_advanced_runs(context, since).await {
         context.chooser.report_violation(error.to_string());
     }
     true
+}
+
+/// Starts the recovery after workers have advanced runs without it. Records which runs it lists, and wakes changed runs.
+async fn recover_advanced_runs(context: &Context, since: Timestamp) -> Result<(), ClientError> {
+    start_recovery(context, context.loss().unwrap_or_default(), since, false).await?;
+    let unguarded = context.person().unguarded_runs().await?;
+    if let Some(mut backups) = context.backups()
+        && let Some(loss) = &mut backups.loss
+    {
+        loss.unguarded = unguarded.iter().map(|listed| listed.run).collect();
+    }
+    // Simulated workers lack the task that does this.
+    let Some(recovery) = recovery::of(&*context.store).await? else { return Ok(()) };
+    Client::new(context.store.clone()).wake_changed_runs(recovery.lost).await
 }
 
 /// The fate of a commit by a worker that knows of no recovery.
@@ -180,6 +243,7 @@ pub(crate) enum Unnoticed {
     IsTooLate,
 }
 
+/// Decides the fate of a commit after a restore, while no recovery is stored.
 pub(crate) async fn classify(context: &Context, writes: &[Operation]) -> Unnoticed {
     match context.loss() {
         Some(loss) if loss.has_unaware_worker => choose_for_unaware_worker(context).await,
@@ -195,6 +259,7 @@ async fn choose_for_unaware_worker(context: &Context) -> Unnoticed {
     if now == until {
         context.clock.skip(TICK);
     } else if now > until.plus(PROPAGATION) {
+        // A real worker would have read the recovery by now.
         return Unnoticed::IsTooLate;
     }
     let options = vec![Choice::Go, Choice::Event(Kind::ReadRecovery.event())];
@@ -209,18 +274,23 @@ async fn classify_before_late_recovery(context: &Context, writes: &[Operation]) 
     let [write] = writes else { return Unnoticed::IsTooLate };
     let Some(Write::Append(append)) = write.as_write() else { return Unnoticed::IsTooLate };
     let Some(definition) = context.definition(append.run).await else { return Unnoticed::IsTooLate };
-    let classify = |entry: &NewEntry| {
-        let name = entry.step.as_deref().unwrap_or_default();
-        match (entry.kind, definition.step(name)) {
-            ("ended" | "held" | "began_again", _) => Unnoticed::IsTooLate,
-            (_, Some(step)) if step.is_transactional() => Unnoticed::IsTooLate,
-            ("wait_started" | "wait_started_until", _) => Unnoticed::IsLast,
-            ("wait_elapsed" | "signal_received" | "value_drawn" | "detached", _) => Unnoticed::Continues,
-            (_, Some(step)) if step.is_read_only() || definition.child(name).is_some() => Unnoticed::Continues,
-            _ => Unnoticed::IsLast,
-        }
-    };
-    append.entries.iter().map(classify).max().unwrap_or(Unnoticed::Continues)
+    append.entries.iter().map(|entry| classify_entry(definition, entry)).max().unwrap_or(Unnoticed::Continues)
+}
+
+fn classify_entry(definition: &Definition, entry: &NewEntry) -> Unnoticed {
+    let name = entry.step.as_deref().unwrap_or_default();
+    match (entry.kind, definition.step(name)) {
+        // The commit itself would end the run, or have an effect.
+        ("ended" | "held" | "began_again", _) => Unnoticed::IsTooLate,
+        (_, Some(step)) if step.is_transactional() => Unnoticed::IsTooLate,
+        // The run is suspended, and the recovery starts while it waits.
+        ("wait_started" | "wait_started_until", _) => Unnoticed::IsLast,
+        // No request with an effect follows from these.
+        ("wait_elapsed" | "signal_received" | "value_drawn" | "detached", _) => Unnoticed::Continues,
+        (_, Some(step)) if step.is_read_only() || definition.child(name).is_some() => Unnoticed::Continues,
+        // A request may follow, such as that of a step whose intent this is. The worker dies before it sends it.
+        _ => Unnoticed::IsLast,
+    }
 }
 
 /// Follows the recovery's advice about a schedule that may skip lost times.
@@ -229,8 +299,8 @@ async fn backfill(context: &Context, lost: saga_model::recovery::LostPeriod) -> 
     use saga_model::schedule::{ScheduleAction, plan::Plan};
     let Some(table) = context.store.schedules() else { return Ok(()) };
     for row in table.schedules_from("", 1).await? {
-        if let Some((from, to)) =
-            serde_json::from_str::<Plan>(&row.plan).ok().and_then(|plan| plan.skippable_times(lost))
+        if let Ok(plan) = serde_json::from_str::<Plan>(&row.plan)
+            && let Some((from, to)) = plan.skippable_times(lost)
         {
             context.person().change_schedule(&row.name, ScheduleAction::Backfill { from, to }, "simulated").await?;
         }
