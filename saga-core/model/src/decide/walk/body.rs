@@ -35,10 +35,11 @@ impl Body {
             },
         };
         let wait = || {
-            let (limit, reads) = (Some(Limit::After(Duration::from_secs(60))), SignalReader::ANY);
-            RequestKind::Signal { name: "go", matching: None, limit, reads }
+            let limit = Some(Limit::After(Duration::from_secs(60)));
+            RequestKind::Signal { name: "go", matching: None, limit, reads: SignalReader::ANY }
         };
-        let (mut concurrent, mut sequential) = (Vec::new(), Vec::new());
+        let mut concurrent = Vec::new();
+        let mut sequential = Vec::new();
         if script.branches > 1 {
             let (before, after): (Vec<usize>, Vec<usize>) =
                 script.steps.iter().partition(|index| **index < BEFORE_PIVOT);
@@ -65,10 +66,10 @@ impl Body {
         let returned = || Payload::from_bytes(*b"null");
         while let Some(stage) = self.stages.front_mut() {
             for branch in stage.iter_mut().filter(|branch| branch.pending.is_none()) {
-                branch.pending = branch.remaining.pop_front().map(|kind| {
+                if let Some(kind) = branch.remaining.pop_front() {
+                    branch.pending = Some(Request { call: CallNumber(self.next_call), kind, position: None });
                     self.next_call += 1;
-                    Request { call: CallNumber(self.next_call - 1), kind, position: None }
-                });
+                }
             }
             let mut requests: Vec<Request> = stage.iter().filter_map(|branch| branch.pending.clone()).collect();
             if !requests.is_empty() {

@@ -52,17 +52,17 @@ impl Walk {
         let report = match self.choose(6) {
             1 if !recalled => ChildReport::Refused { error: Payload::from_bytes(*b"1") },
             0 | 4 | 5 if !recalled => {
-                self.effects.insert(call, 1);
+                self.effects.insert(call);
                 ChildReport::Completed { output: Payload::from_bytes(*b"1") }
             }
             3 => {
                 if !had_completed {
-                    self.effects.insert(call, 1);
+                    self.effects.insert(call);
                 }
                 ChildReport::Abandoned { by: "anna".to_owned() }
             }
             _ => {
-                if self.effects.remove(&call).is_some() {
+                if self.effects.remove(&call) {
                     self.undone.push(call);
                 }
                 ChildReport::Cancelled { why: "undone".to_owned() }
@@ -120,9 +120,12 @@ impl Walk {
         for (call, step) in self.run.steps().filter(|(_, step)| step.child.is_some()) {
             let times = |counts: &BTreeMap<CallNumber, u32>| counts.get(&call).copied().unwrap_or(0);
             assert!(times(&self.messages.recalled) <= 1, "child {call} was recalled twice");
-            let waits = step.output().is_some() && step.undone.is_none() && !step.pivot;
-            let waits = waits && step.child.is_some_and(|child| !child.gone);
-            assert!(!waits || times(&self.messages.released) == 1, "child {call} waits forever: {:?}", self.journal);
+            // A child without a pivot is held after it has completed, so that its parent can still undo it.
+            let has_completed = step.output().is_some() && step.undone.is_none();
+            let is_held = has_completed && !step.pivot && step.child.is_some_and(|child| !child.gone);
+            if is_held {
+                assert!(times(&self.messages.released) == 1, "child {call} waits forever: {:?}", self.journal);
+            }
         }
     }
 }

@@ -67,6 +67,7 @@ fn check_write(at: &Situation<'_>, entries: &[Entry]) {
     }
 }
 
+/// Asserts that the entry is allowed in the state `run`, which includes the earlier entries of the same write.
 fn check_entry(at: &Situation<'_>, run: &Run, entry: &Entry) {
     let forward = run.phase == RunPhase::Forward;
     let known = |call: CallNumber| -> (&StepState, &'static StepContract) {
@@ -122,15 +123,17 @@ fn check_entry(at: &Situation<'_>, run: &Run, entry: &Entry) {
     }
 }
 
+/// A step is sent again only while it is open, and after an unknown outcome only if that is safe or an operator asks.
 fn check_retry(forward: bool, step: &StepState, contract: &StepContract) {
     assert!(forward, "`{}` is sent during an unwind", step.step);
     assert_eq!(step.status, StepStatus::Open, "a settled step is retried");
     assert!(step.undone.is_none() && !step.neutralise, "`{}` is retried after its undo was called", step.step);
-    let once = contract.idempotency == Idempotency::NotIdempotent && !contract.is_read_only();
-    let guess = once && step.doubt.is_some() && step.forward.urge != RetryCause::Asked;
-    assert!(!guess, "`{}` is not idempotent, but is retried after an unknown outcome: {step:?}", step.step);
+    let must_not_repeat = contract.idempotency == Idempotency::NotIdempotent && !contract.is_read_only();
+    let may_double = must_not_repeat && step.doubt.is_some() && step.forward.urge != RetryCause::Asked;
+    assert!(!may_double, "`{}` is not idempotent, but is retried after an unknown outcome: {step:?}", step.step);
 }
 
+/// An undo is sent only for an outstanding effect of a compensable step, and with the output that it needs.
 fn check_undo(step: &StepState, contract: &StepContract) {
     assert!(step.undone.is_none() && step.consumed_by.is_none() && !step.kept, "nothing is left to undo: {step:?}");
     assert!(!matches!(step.status, StepStatus::Failed { .. }), "a failed step is undone: {step:?}");
@@ -140,10 +143,14 @@ fn check_undo(step: &StepState, contract: &StepContract) {
     assert!(needs == Needs::Nothing || step.output().is_some(), "the undo of `{}` lacks its output", step.step);
 }
 
+/// A review offers only the actions that the step's contract supports, and no retry that could double its effect.
 fn check_actions(forward: bool, step: &StepState, contract: &StepContract, actions: &[Action]) {
-    let again = actions.contains(&Action::Retry) && step.undo.started == 0 && !step.neutralise && forward;
-    let once = contract.idempotency == Idempotency::NotIdempotent && step.status == StepStatus::Open;
-    assert!(!(again && once && step.doubt.is_some()), "`{}` is in doubt but offers a retry", step.step);
+    // In an unwind, or once the step's undo is due, a retry repeats the undo instead.
+    let retry_sends_step = forward && step.undo.started == 0 && !step.neutralise;
+    let is_in_doubt = step.status == StepStatus::Open && step.doubt.is_some();
+    if retry_sends_step && is_in_doubt && contract.idempotency == Idempotency::NotIdempotent {
+        assert!(!actions.contains(&Action::Retry), "`{}` is in doubt but offers a retry", step.step);
+    }
     assert!(
         !actions.contains(&Action::Verify) || contract.verification.is_some(),
         "`{}` cannot be verified",
@@ -153,12 +160,14 @@ fn check_actions(forward: bool, step: &StepState, contract: &StepContract, actio
     assert!(!actions.contains(&Action::Compensate) || can_undo, "`{}` cannot be compensated", step.step);
 }
 
+/// A run completes without an open step, and otherwise ends only when each possible effect is accounted for or named.
 fn check_end(at: &Situation<'_>, run: &Run, end: &End) {
     for (call, step) in run.steps() {
         let is_read_only = at.definition.step(&step.step).is_some_and(StepContract::is_read_only);
         let accounted = step.undone.is_some() || step.consumed_by.is_some() || step.kept || is_read_only;
-        let possible = matches!(step.status, StepStatus::Done { .. }) || step.doubt.is_some() || step.forward.running;
-        let possible = possible || step.status == StepStatus::Open && step.child.is_some();
+        let is_done = matches!(step.status, StepStatus::Done { .. });
+        let is_open_child = step.status == StepStatus::Open && step.child.is_some();
+        let possible = is_done || is_open_child || step.doubt.is_some() || step.forward.running;
         match end {
             End::Completed { .. } => assert_ne!(step.status, StepStatus::Open, "completed with an open step"),
             End::Refused { .. } | End::Cancelled => {
@@ -173,6 +182,14 @@ fn check_end(at: &Situation<'_>, run: &Run, end: &End) {
 
 /// Asserts that the fold's indexes match a full scan of the run, and that the summary matches the run.
 pub fn consistent(run: &Run) {
+    check_indexes(run);
+    let summary = RunSummary::of(run);
+    assert_eq!(summary.past_pivot, run.past_pivot() || run.waits_for_parent().is_some());
+    assert_eq!(summary.state.is_terminal(), run.ended().is_some());
+    check_failing_calls(run, &summary);
+}
+
+fn check_indexes(run: &Run) {
     let open = run.steps().filter(|(_, step)| step.status == StepStatus::Open).map(|(call, _)| call);
     assert!(run.open_steps().map(|(call, _)| call).eq(open));
     let running = run.steps().filter(|(_, step)| step.running().is_some()).map(|(call, _)| call);
@@ -198,19 +215,23 @@ pub fn consistent(run: &Run) {
     assert_eq!(run.size(), run.inputs.bytes().len() + run.calls.iter().map(CallState::size).sum::<usize>());
     let pivot = |(_, step): (CallNumber, &StepState)| step.pivot && step.may_have_an_effect();
     assert!(run.past_pivot() || !run.steps().any(pivot), "an irreversible effect is overlooked");
-    let summary = RunSummary::of(run);
-    assert_eq!(summary.past_pivot, run.past_pivot() || run.waits_for_parent().is_some());
-    assert_eq!(summary.state.is_terminal(), run.ended().is_some());
+}
+
+/// The failing calls are unsettled, and include each unsettled call whose step or undo has failed.
+fn check_failing_calls(run: &Run, summary: &RunSummary) {
     let failing = run.failing_calls();
     assert!(failing.is_empty() || summary.error.is_some(), "a store would not find this failing run");
-    if run.ended().is_none() && run.open_review().is_none() && run.paused().is_none() {
-        for (call, step) in run.steps() {
-            let is_pending = step.is_unsettled() && step.undone.is_none();
-            let failed = if step.output().is_some() { step.undo.failed } else { step.forward.failed };
-            match failing.iter().any(|failing| failing.call == Some(call)) {
-                true => assert!(is_pending, "a settled call counts as failing"),
-                false => assert!(!is_pending || failed == 0, "a failing call is overlooked"),
-            }
+    // A run that has ended, is paused or waits for a review makes no attempts.
+    if run.ended().is_some() || run.open_review().is_some() || run.paused().is_some() {
+        return;
+    }
+    for (call, step) in run.steps() {
+        let is_pending = step.is_unsettled() && step.undone.is_none();
+        let failed = if step.output().is_some() { step.undo.failed } else { step.forward.failed };
+        if failing.iter().any(|failing| failing.call == Some(call)) {
+            assert!(is_pending, "a settled call counts as failing");
+        } else {
+            assert!(!is_pending || failed == 0, "a failing call is overlooked");
         }
     }
 }

@@ -7,22 +7,26 @@
 #![doc(hidden)]
 #![cfg_attr(not(feature = "fuzzing"), allow(unreachable_pub, reason = "only the module `fuzzing` exports the walk"))]
 
+mod attempts;
 mod body;
 mod children;
 mod invariants;
+mod ledger;
 mod world;
 
 pub use invariants::{ask, consistent};
 pub use world::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, world};
 
 use super::*;
-use crate::contract::Idempotency;
-use crate::exchange::CheckResult;
-use crate::journal::{Action, Decision, End, Parent, StepStatus};
-use crate::run::RunId;
+use crate::contract::StepContract;
+use crate::definition::Definition;
+use crate::journal::{Action, Decision, Entry, Parent, Phase, Run, RunPhase};
+use crate::payload::Payload;
+use crate::run::{CallNumber, RunId, Timestamp};
 use body::Body;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+use uuid::Uuid;
 
 /// The state of one walk.
 pub struct Walk {
@@ -38,12 +42,16 @@ pub struct Walk {
     pub(crate) max_in_flight: usize,
     pub now: Timestamp,
     inbox: Vec<Item>,
+    /// The number of the script's choices that have been used.
     chosen: usize,
-    /// The effects that currently exist. `made` counts how often each was applied.
-    effects: BTreeMap<CallNumber, u32>,
-    made: BTreeMap<CallNumber, u32>,
+    /// The calls whose effects currently exist.
+    effects: BTreeSet<CallNumber>,
+    /// How often each call has taken effect.
+    times_applied: BTreeMap<CallNumber, u32>,
+    /// The calls whose undo has taken effect.
     undone: Vec<CallNumber>,
     messages: children::Messages,
+    /// If `false`, every choice is the one without a fault.
     pub faults: bool,
 }
 
@@ -73,14 +81,15 @@ impl Walk {
             now: Timestamp(0),
             inbox: Vec::new(),
             chosen: 0,
-            effects: BTreeMap::new(),
-            made: BTreeMap::new(),
+            effects: BTreeSet::new(),
+            times_applied: BTreeMap::new(),
             undone: Vec::new(),
             messages: children::Messages::default(),
             faults: true,
         }
     }
 
+    /// Returns the script's next choice, which is below `options`. Choice 0 never injects a fault.
     fn choose(&mut self, options: u8) -> u8 {
         let choice = self.script.choices.get(self.chosen).copied().unwrap_or(0);
         self.chosen += 1;
@@ -104,66 +113,6 @@ impl Walk {
         self.body = None;
         self.body_state = BodyState::Unknown;
         self.in_flight.clear();
-    }
-
-    fn perform(&mut self, perform: AttemptStart) {
-        let AttemptStart { call, phase, .. } = perform;
-        let step = self.run.step(call).unwrap();
-        let contract = self.definition.step(&step.step).unwrap();
-        let had_output = step.output().is_some();
-        let started = self.now;
-        let fail = |class| Outcome::Failed(FailureReport::internal(class, "walk", "walk"), None);
-        let choice = self.choose(8);
-        let result = match phase {
-            Phase::Forward => {
-                // A transactional effect exists only if it commits together with its outcome.
-                let applies = choice == 0 || !contract.is_transactional() && matches!(choice, 4 | 6);
-                if applies {
-                    *self.made.entry(call).or_default() += u32::from(
-                        self.effects.insert(call, 1).is_none()
-                            || contract.idempotency == Idempotency::NotIdempotent
-                            || contract.is_transactional(),
-                    );
-                }
-                match choice {
-                    0 | 7 if applies => Outcome::Done(Payload::from_bytes(*b"1")),
-                    1 => fail(Class::Transient),
-                    2 => fail(Class::Refused),
-                    3 | 4 => fail(Class::Unknown),
-                    5 | 6 => return self.crash(),
-                    _ => Outcome::Interrupted,
-                }
-            }
-            Phase::Check => match choice {
-                0..=3 if self.effects.contains_key(&call) => {
-                    Outcome::Found(CheckResult::Applied(Payload::from_bytes(*b"1")))
-                }
-                0..=3 => Outcome::Found(CheckResult::NotApplied),
-                4 => Outcome::Found(CheckResult::Pending),
-                5 => Outcome::Found(CheckResult::CannotTell),
-                6 => return self.crash(),
-                _ => fail(Class::Transient),
-            },
-            Phase::Undo => {
-                let without = contract.undo_is_safe_when_absent() && !contract.is_transactional();
-                assert!(had_output || without, "the undo lacks the output that it needs");
-                if choice == 0 || !contract.is_transactional() && matches!(choice, 4 | 6) {
-                    self.effects.remove(&call);
-                    self.undone.push(call);
-                }
-                match choice {
-                    0 => Outcome::Undone,
-                    2 => fail(Class::Refused),
-                    5 | 6 => return self.crash(),
-                    7 => Outcome::Interrupted,
-                    _ => fail(Class::Unknown),
-                }
-            }
-        };
-        self.now = self.now.plus(Duration::from_millis(10));
-        for entry in outcome(&self.run, contract, call, phase, result, started, 0.5) {
-            self.write(entry);
-        }
     }
 
     fn poll(&mut self) {
@@ -198,7 +147,9 @@ impl Walk {
             Next::Ended => return true,
             Next::Write(entries) => {
                 let due = entries.iter().find_map(to_perform);
-                entries.into_iter().for_each(|entry| self.write(entry));
+                for entry in entries {
+                    self.write(entry);
+                }
                 self.in_flight.extend(due);
                 self.max_in_flight = self.max_in_flight.max(self.in_flight.len());
             }
@@ -209,19 +160,7 @@ impl Walk {
                 }
                 self.poll();
             }
-            Next::Suspend { until } if !self.in_flight.is_empty() => {
-                // Either one attempt ends, or the timer fires first.
-                let options = self.in_flight.len();
-                let which =
-                    if options > 1 || until.is_some() { usize::from(self.choose(options as u8 + 1)) } else { 0 };
-                match until {
-                    Some(until) if which == options => self.now = until.max(self.now),
-                    _ => {
-                        let ends = self.in_flight.remove(which % options);
-                        self.perform(ends);
-                    }
-                }
-            }
+            Next::Suspend { until } if !self.in_flight.is_empty() => self.end_attempt_or_fire_timer(until),
             Next::Suspend { .. } if self.deliver_family_message() => {}
             Next::Suspend { until: Some(until) } => self.now = until.max(self.now),
             Next::Suspend { until: None } if self.run.open_review().is_some() => self.answer_review(),
@@ -231,6 +170,21 @@ impl Walk {
             Next::Diverged(reason) => panic!("{reason}: {:?}", self.journal),
         }
         false
+    }
+
+    /// Chooses what happens first: one of the attempts in flight ends, or the timer fires.
+    fn end_attempt_or_fire_timer(&mut self, timer: Option<Timestamp>) {
+        let attempts = self.in_flight.len();
+        let has_alternatives = attempts > 1 || timer.is_some();
+        let choice = if has_alternatives { usize::from(self.choose(attempts as u8 + 1)) } else { 0 };
+        if let Some(timer) = timer
+            && choice == attempts
+        {
+            self.now = timer.max(self.now);
+        } else {
+            let attempt = self.in_flight.remove(choice % attempts);
+            self.perform(attempt);
+        }
     }
 
     /// Drives the run to its end. A simulated operator settles each review truthfully, with an offered action.
@@ -251,7 +205,7 @@ impl Walk {
     fn answer_review(&mut self) {
         let Some(review) = self.run.open_review().cloned() else { return };
         assert!(review.actions.contains(&Action::Abandon) && review.actions.contains(&Action::Escalate));
-        let is_applied = review.call.is_some_and(|call| self.effects.contains_key(&call));
+        let is_applied = review.call.is_some_and(|call| self.effects.contains(&call));
         let pick = usize::from(self.choose(6));
         let wanted: Vec<Action> = review
             .actions
@@ -277,55 +231,6 @@ impl Walk {
         let command =
             Command::Decide { review: review.number, decision, by: "walk".to_owned(), note: "seen".to_owned() };
         self.inbox.push(Item { number, command });
-    }
-
-    pub fn check(&self) {
-        self.check_messages();
-        for (call, times) in &self.made {
-            let step = self.run.step(*call).unwrap();
-            let contract = self.definition.step(&step.step).unwrap();
-            let counts = contract.idempotency == Idempotency::NotIdempotent || contract.is_transactional();
-            let once = counts && !contract.is_read_only();
-            if once && !self.undone.contains(call) {
-                assert!(*times <= 1, "`{}` was done {times} times: {:#?}", step.step, self.journal);
-            }
-        }
-        let left: Vec<CallNumber> = self.effects.keys().copied().collect();
-        match self.run.ended().unwrap() {
-            End::Completed { .. } => {
-                for (call, step) in self.run.steps() {
-                    assert!(matches!(step.status, StepStatus::Done { .. }), "completed with {step:?}");
-                    assert!(left.contains(&call), "completed without the effect of `{}`", step.step);
-                }
-            }
-            End::Refused { .. } | End::Cancelled => {
-                for call in left {
-                    let step = self.run.step(call).unwrap();
-                    let read_only = step.step.ends_with("look");
-                    assert!(step.kept || read_only, "ended undone, but `{}` is left: {:#?}", step.step, self.journal);
-                }
-            }
-            End::Abandoned { left: named, .. } => {
-                for call in left {
-                    assert!(
-                        named.contains(&call) || self.run.step(call).unwrap().step.ends_with("look"),
-                        "`left` omits call {call}"
-                    );
-                }
-            }
-        }
-        let completed =
-            |call: CallNumber| self.run.step(call).filter(|step| step.output().is_some()).and_then(|step| step.settled);
-        let undo_order: Vec<u64> = self
-            .journal
-            .iter()
-            .skip_while(|(entry, _)| !matches!(entry, Entry::UnwindStarted { .. }))
-            .filter_map(|(entry, _)| match entry {
-                Entry::Undone { call, .. } => completed(*call),
-                _ => None,
-            })
-            .collect();
-        assert!(undo_order.is_sorted_by(|earlier, later| earlier > later), "undone out of order: {undo_order:?}");
     }
 }
 

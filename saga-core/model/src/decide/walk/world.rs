@@ -14,8 +14,9 @@ fn contract(
     idempotency: Idempotency,
     verifiable: bool,
 ) -> StepContract {
-    let verification = verifiable
-        .then_some(Verification { settle: Duration::from_secs(2), retry: Retry { times: 4, ..DEFAULT_CHECKS } });
+    let check = Verification { settle: Duration::from_secs(2), retry: Retry { times: 4, ..DEFAULT_CHECKS } };
+    let verification = if verifiable { Some(check) } else { None };
+    let key_ttl = if idempotency == Idempotency::ByKey { Some(Duration::from_secs(86_400)) } else { None };
     let contract = StepContract {
         name,
         module: "walk",
@@ -38,7 +39,7 @@ fn contract(
         owner: None,
         two_people: false,
     };
-    contract.with_windows((idempotency == Idempotency::ByKey).then_some(Duration::from_secs(86_400)), None)
+    contract.with_windows(key_ttl, None)
 }
 
 fn contracts() -> Vec<StepContract> {
