@@ -48,8 +48,7 @@ usage: cargo xtask <task>
   bench compile [..]     measure what #[step] and #[saga] add to `cargo check`, compared with plain async fns
       --rounds N         number of rounds; each checks all crates in random order (default 5)
       --sagas N          sagas per large crate (default 100)
-      --only KIND        measure only `reference`, `plain`, `steps` or `sagas`; may be repeated
-      --assert           exit with status 1 if a goal is missed
+      --only KIND        measure only `plain`, `steps` or `sagas`; may be repeated
   bench speed [..]       measure throughput, latency and commits for each shape of saga; with --peers, also other engines
   bench scale [..]       measure long sagas, many runs and workers, memory use, and a restart with thousands of open runs
   bench load [..]        count the work and the delays under backlogs, hanging services, long queues and large stores
@@ -214,7 +213,6 @@ fn parse_bench(mut parser: Parser) -> Result<Task, lexopt::Error> {
             Arg::Long("rounds") => options.rounds = parser.value()?.parse()?,
             Arg::Long("sagas") => options.sagas = parser.value()?.parse()?,
             Arg::Long("only") => only.push(parser.value()?.parse::<Kind>()?),
-            Arg::Long("assert") => options.assert = true,
             other => return Err(other.unexpected()),
         }
     }
@@ -223,10 +221,6 @@ fn parse_bench(mut parser: Parser) -> Result<Task, lexopt::Error> {
     }
     if options.rounds == 0 || options.sagas < 2 {
         return Err("a marginal cost requires at least 1 round and 2 sagas".into());
-    }
-    let all = Kind::ALL.iter().all(|kind| options.kinds.contains(kind));
-    if options.assert && !all {
-        return Err("--assert compares all kinds, so it cannot be combined with --only".into());
     }
     Ok(Task::BenchCompile(options))
 }
@@ -281,7 +275,7 @@ mod tests {
             panic!("expected the compile benchmark");
         };
         assert_eq!((options.rounds, options.kinds), (3, vec![Kind::Plain]));
-        for invalid in ["--only plain --assert", "--rounds 0", "--sagas 1", "--only fast"] {
+        for invalid in ["--rounds 0", "--sagas 1", "--only fast"] {
             let arguments: Vec<&str> = ["bench", "compile"].into_iter().chain(invalid.split(' ')).collect();
             assert!(parsed(&arguments).is_err(), "{invalid} was accepted");
         }

@@ -54,7 +54,6 @@ fn save(path: &Path, text: &str) -> Result<()> {
 
 fn manifest(krate: Crate, root: &Path) -> String {
     let core = match krate.kind {
-        Kind::Reference => "tokio = { version = \"1\", features = [\"macros\", \"rt-multi-thread\"] }\n".to_owned(),
         Kind::Plain => String::new(),
         // A TOML literal string, because the path may contain backslashes.
         Kind::Steps | Kind::Sagas => format!("saga-core = {{ path = '{}' }}\n", root.join("saga-core").display()),
@@ -68,7 +67,6 @@ fn manifest(krate: Crate, root: &Path) -> String {
 
 fn source(krate: Crate) -> String {
     let mut text = String::from(match krate.kind {
-        Kind::Reference => return reference(krate.sagas),
         Kind::Plain => PLAIN_HEADER,
         Kind::Steps => STEPS_HEADER,
         Kind::Sagas => SAGAS_HEADER,
@@ -77,29 +75,6 @@ fn source(krate: Crate) -> String {
         append_saga(&mut text, krate.kind, index);
     }
     text
-}
-
-/// Generates the reference crate. The goal is calibrated against this exact code, so any change requires a new
-/// calibration.
-fn reference(sagas: usize) -> String {
-    let mut text =
-        "//! Generated: the reference.\n#![allow(dead_code)]\nuse serde::{Deserialize, Serialize};\n".to_owned();
-    let mut all = String::new();
-    for n in 0..sagas {
-        text.push_str(
-            &"#[derive(Debug, Serialize, Deserialize, Clone)] struct P~ { input: String }
-async fn a~(p: &P~) -> Result<String, std::io::Error> { tokio::task::yield_now().await; Ok(format!(\"{}a~\", p.input)) }
-async fn b~(a: &str) -> Result<u64, std::io::Error> { tokio::task::yield_now().await; Ok(a.len() as u64 + ~) }
-async fn c~(b: u64) -> Result<bool, std::io::Error> { tokio::task::yield_now().await; Ok(b > ~) }
-async fn saga~(p: P~) -> Result<String, std::io::Error> {
-    let a = a~(&p).await?; let b = b~(&a).await?; let c = c~(b).await?; Ok(format!(\"{a}{b}{c}\"))
-}
-"
-            .replace('~', &n.to_string()),
-        );
-        all.push_str(&format!("    tokio::spawn(saga{n}(P{n} {{ input: \"x\".into() }})).await.unwrap().unwrap();\n"));
-    }
-    format!("{text}#[tokio::main]\nasync fn main() {{\n{all}}}\n")
 }
 
 const PLAIN_HEADER: &str = "\
@@ -160,7 +135,7 @@ fn append_saga(text: &mut String, kind: Kind, n: usize) {
         add("#[saga(version = 1, owner = \"bench\")]".to_owned());
     }
     let (cx, error, outputs) = match kind {
-        Kind::Reference | Kind::Plain => ("&Cx", "GatewayError", "a, b, c"),
+        Kind::Plain => ("&Cx", "GatewayError", "a, b, c"),
         Kind::Steps | Kind::Sagas => ("&mut Saga", "StepError<GatewayError>", "*a, *b, *c"),
     };
     add(format!(

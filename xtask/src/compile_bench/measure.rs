@@ -58,7 +58,8 @@ fn check(workspace: &Workspace, folder: &Path, krate: Crate, offline: bool) -> R
     if offline {
         command.arg("--offline");
     }
-    let (cpu, started) = (children_cpu_seconds(), Instant::now());
+    let cpu_before = children_cpu_seconds();
+    let started = Instant::now();
     let output = command.output().map_err(|error| format!("cannot start cargo: {error}"))?;
     let wall = started.elapsed().as_secs_f64();
     if !output.status.success() {
@@ -66,7 +67,10 @@ fn check(workspace: &Workspace, folder: &Path, krate: Crate, offline: bool) -> R
         let first: Vec<&str> = stderr.lines().take(40).collect();
         return Err(format!("the generated crate {name} does not compile:\n{}", first.join("\n")));
     }
-    let cpu = cpu.zip(children_cpu_seconds()).map_or(wall, |(before, after)| after - before);
+    let cpu = match (cpu_before, children_cpu_seconds()) {
+        (Some(before), Some(after)) => after - before,
+        _ => wall,
+    };
     Ok(Cost { wall, cpu })
 }
 

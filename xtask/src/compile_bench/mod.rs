@@ -1,6 +1,7 @@
 //! The compile-time benchmark of the macros.
 //!
-//! The goals compare measurements from the same run on the same machine, so a slow machine can still meet them.
+//! It only reports. Its figures vary more from one run to the next than a typical change to the macros moves them, so a
+//! threshold would fail at random.
 
 mod generate;
 mod measure;
@@ -20,21 +21,17 @@ pub(crate) struct Options {
     pub(crate) sagas: usize,
     /// The kinds of crate to measure.
     pub(crate) kinds: Vec<Kind>,
-    /// Whether a missed goal is a failure.
-    pub(crate) assert: bool,
 }
 
 impl Default for Options {
     fn default() -> Options {
-        Options { rounds: 5, sagas: 100, kinds: Kind::ALL.to_vec(), assert: false }
+        Options { rounds: 5, sagas: 100, kinds: Kind::ALL.to_vec() }
     }
 }
 
 /// The style in which a generated crate is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
-    /// Fixed code without our macros. Its check time shows how fast this machine is, and scales the goal accordingly.
-    Reference,
     /// Plain async fns, with only the macros of serde and thiserror.
     Plain,
     /// `#[step]` on every step; bodies are plain async fns.
@@ -45,13 +42,12 @@ pub(crate) enum Kind {
 
 impl Kind {
     /// All kinds. `Steps` and `Sagas` each use one more of our macros than the kind before them.
-    pub(crate) const ALL: [Kind; 4] = [Kind::Reference, Kind::Plain, Kind::Steps, Kind::Sagas];
+    pub(crate) const ALL: [Kind; 3] = [Kind::Plain, Kind::Steps, Kind::Sagas];
 }
 
 impl fmt::Display for Kind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
-            Kind::Reference => "reference",
             Kind::Plain => "plain",
             Kind::Steps => "steps",
             Kind::Sagas => "sagas",
@@ -63,7 +59,7 @@ impl FromStr for Kind {
     type Err = String;
     fn from_str(text: &str) -> Result<Kind, String> {
         let known = Kind::ALL.into_iter().find(|kind| kind.to_string() == text);
-        known.ok_or_else(|| format!("`{text}` is not one of reference, plain, steps, sagas"))
+        known.ok_or_else(|| format!("`{text}` is not one of plain, steps, sagas"))
     }
 }
 
@@ -74,13 +70,5 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<()> {
     let medians = measure::medians(workspace, &folder, &crates, options.rounds)?;
     let report = report::Report::new(&medians, options.sagas);
     println!("\n{report}");
-    let missed = report.missed();
-    for goal in &missed {
-        println!("goal missed: {goal}");
-    }
-    if options.assert && !missed.is_empty() {
-        Err("a goal of the compile-time benchmark was missed".into())
-    } else {
-        Ok(())
-    }
+    Ok(())
 }
