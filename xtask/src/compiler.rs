@@ -110,13 +110,14 @@ fn tools(rustc: &Path, arguments: &[String]) -> Vec<Command> {
         clippy.args(LIGHT_OPTIMIZATION);
     }
     let is_documented = std::env::var_os(SHORT).is_none() || is_published(arguments);
-    let rustdoc = rustdoc_arguments(arguments).filter(|_| is_documented).map(|arguments| {
+    let mut commands = vec![clippy];
+    if is_documented && let Some(arguments) = rustdoc_arguments(arguments) {
         let mut rustdoc = Command::new(rustc.with_file_name("rustdoc"));
         // The JSON output is unstable.
         rustdoc.args(arguments).env("RUSTC_BOOTSTRAP", "1");
-        rustdoc
-    });
-    std::iter::once(clippy).chain(rustdoc).collect()
+        commands.push(rustdoc);
+    }
+    commands
 }
 
 fn succeeds(mut tool: Command) -> bool {

@@ -60,7 +60,8 @@ pub(crate) fn run_nextest(root: &Path, nextest: Command) -> Result<Count, Failed
 /// Runs `cargo test`, and passes its output on.
 pub(crate) fn run_libtest(cargo: Command) -> Result<Count, Failed> {
     run_tests(cargo, |mut cargo| {
-        let (line, mut count) = (command_line(&cargo), Count::default());
+        let line = command_line(&cargo);
+        let mut count = Count::default();
         println!("  $ {line}");
         let status = cargo.stdout(Stdio::piped()).spawn().and_then(|mut child| {
             for output in child.stdout.take().into_iter().flat_map(|output| BufReader::new(output).split(b'\n')) {

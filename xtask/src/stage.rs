@@ -90,7 +90,9 @@ impl Check<'_> {
             }
             println!("the stages and tests that need these will be skipped:\n{missing}");
         }
-        let (mut total, mut summary, mut failure) = (Count::default(), Vec::new(), None);
+        let mut total = Count::default();
+        let mut summary = Vec::new();
+        let mut failure = None;
         let check_started = Instant::now();
         for (index, stage) in self.stages.iter().enumerate() {
             if failure.is_some() {

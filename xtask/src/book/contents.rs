@@ -12,7 +12,7 @@ pub(super) fn check_name(path: &str, page: &str, summary: &str) -> Option<String
         return Some(format!("{path} must be named after its title: rename it to {name}, and add a redirect"));
     }
     let entry = format!("[{title}]({path})");
-    (!summary.contains(&entry)).then(|| format!("SUMMARY.md lacks the entry {entry}"))
+    if summary.contains(&entry) { None } else { Some(format!("SUMMARY.md lacks the entry {entry}")) }
 }
 
 #[cfg(test)]

@@ -38,7 +38,7 @@ pub(super) fn check_link(
     }
     let anchor = anchor?;
     let has_heading = read(&target)?.lines().filter(|line| line.starts_with('#')).any(|line| slug(line) == anchor);
-    (!has_heading).then(|| format!("`{link}`: there is no such heading"))
+    if has_heading { None } else { Some(format!("`{link}`: there is no such heading")) }
 }
 
 /// Resolves `..` lexically. This is correct because the folders are not symbolic links.

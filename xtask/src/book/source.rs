@@ -31,7 +31,10 @@ fn anchored_lines(text: &str, name: &str) -> Option<String> {
     let mut lines = text.lines().skip_while(|line| !marked(line, "ANCHOR: ")).skip(1);
     let inside: Vec<&str> = lines.by_ref().take_while(|line| !marked(line, "ANCHOR_END: ")).collect();
     let is_closed = text.lines().any(|line| marked(line, "ANCHOR_END: "));
-    (is_closed && !inside.is_empty()).then(|| clean_up(inside.into_iter()))
+    if !is_closed || inside.is_empty() {
+        return None;
+    }
+    Some(clean_up(inside.into_iter()))
 }
 
 /// Removes anchor comments and the common indentation.

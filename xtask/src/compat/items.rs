@@ -87,7 +87,8 @@ fn is_alias(released_line: &str, lines: &BTreeSet<&str>, aliases: &BTreeMap<&str
 
 /// Returns the kind and name of an item: its line without generics, parameters and types.
 fn item_name(line: &str) -> String {
-    let (mut name, mut depth) = (String::new(), 0);
+    let mut name = String::new();
+    let mut depth = 0;
     let mut characters = line.chars().peekable();
     while let Some(c) = characters.next() {
         match c {
@@ -144,7 +145,8 @@ to give or match Old: size";
 
     #[test]
     fn a_widened_item_replaces_the_released_one() {
-        let (old, new) = ("pub fn a::f(&str)", "pub fn a::f(impl AsRef<str>)");
+        let old = "pub fn a::f(&str)";
+        let new = "pub fn a::f(impl AsRef<str>)";
         let exceptions =
             Exceptions::parse(&format!("[changes nothing for users]\nr item {old} => {new}\n  Why.")).unwrap();
         let lists = |text: &str| Lists::from([("a".to_owned(), text.to_owned())]);

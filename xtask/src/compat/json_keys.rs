@@ -90,7 +90,8 @@ mod tests {
     use super::*;
 
     fn lost_keys(current: &str, exceptions: &str) -> Vec<String> {
-        let (aliases, exceptions) = (BTreeMap::from([("Former", "Renamed")]), Exceptions::parse(exceptions).unwrap());
+        let aliases = BTreeMap::from([("Former", "Renamed")]);
+        let exceptions = Exceptions::parse(exceptions).unwrap();
         compare("r", &parse("Former: a\nRun: b c"), &parse(current), &aliases, &exceptions)
     }
 

@@ -74,7 +74,8 @@ fn items_tool(workspace: &Workspace) -> Command {
 
 /// Lists the items of the current code. `which` is `all` or `documented`. The lists go to `target/compat/{which}`.
 fn current_lists(workspace: &Workspace, crates: &BTreeSet<&str>, which: &str) -> Result<Lists> {
-    let (json, folder) = (compiler::documentation(workspace)?, workspace.target.join("compat").join(which));
+    let json = compiler::documentation(workspace)?;
+    let folder = workspace.target.join("compat").join(which);
     std::fs::create_dir_all(&folder).map_err(|error| format!("cannot create {}: {error}", folder.display()))?;
     for &name in crates {
         let inlined = if name == "saga_core" { INTERNAL_CRATES } else { &[] };
@@ -113,7 +114,8 @@ pub(crate) fn public_items(workspace: &Workspace) -> Result<Count, Failed> {
 /// Checks the frozen programs, which are the programs of earlier releases: they are unchanged, compile without a
 /// warning, and pass their tests.
 pub(crate) fn programs(workspace: &Workspace) -> Result<Count, Failed> {
-    let (exceptions, releases) = (Exceptions::read(&workspace.root)?, Release::all(workspace)?);
+    let exceptions = Exceptions::read(&workspace.root)?;
+    let releases = Release::all(workspace)?;
     let mut problems = Vec::new();
     for release in &releases {
         problems.extend(frozen_files::differences(release, &exceptions).unwrap_or_else(|message| vec![message]));

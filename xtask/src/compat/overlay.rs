@@ -19,7 +19,8 @@ pub(super) fn folder(workspace: &Workspace) -> PathBuf {
 
 /// Creates or updates the workspace.
 pub(super) fn generate(workspace: &Workspace) -> Result<()> {
-    let (root, overlay) = (&workspace.root, folder(workspace));
+    let root = &workspace.root;
+    let overlay = folder(workspace);
     std::fs::create_dir_all(&overlay).map_err(|error| format!("cannot create {}: {error}", overlay.display()))?;
     let folders = workspace.members.iter().filter_map(|(_, folder)| folder.strip_prefix(root).ok()?.iter().next());
     for name in folders {
@@ -51,8 +52,8 @@ pub(super) fn check_features(workspace: &Workspace) -> Result<()> {
         let lines = String::from_utf8_lossy(&output.stdout);
         Ok(lines.lines().filter(|line| !line.contains(FOLDER)).filter_map(name_and_features).collect())
     };
-    let (built, needed) =
-        (features(&workspace.root, &["--workspace", "--all-features"])?, features(&folder(workspace), &[])?);
+    let built = features(&workspace.root, &["--workspace", "--all-features"])?;
+    let needed = features(&folder(workspace), &[])?;
     let name = |line: &str| line.split('|').next().map(str::to_owned);
     let differing: Vec<_> = needed.difference(&built).map(|line| name(line)).collect();
     let expected: Vec<&str> = built.iter().filter(|line| differing.contains(&name(line))).map(String::as_str).collect();

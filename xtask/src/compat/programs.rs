@@ -62,8 +62,9 @@ fn source_files(overlay: &Path, artifact: &Value) -> Result<Vec<PathBuf>> {
 /// Runs the tests that [`build`] has built.
 pub(super) fn test(workspace: &Workspace, exceptions: &Exceptions) -> Result<Count, Failed> {
     let (succeeded, lists) = json_lines(cargo(workspace, &["nextest", "list", "--message-format", "json"])?)?;
-    let Some(list) = lists.first().filter(|_| succeeded) else {
-        return Err("nextest cannot list the tests of the frozen programs".to_owned().into());
+    let list = match lists.first() {
+        Some(list) if succeeded => list,
+        _ => return Err("nextest cannot list the tests of the frozen programs".to_owned().into()),
     };
     // The filter is too long for a command line that people read.
     let config = overlay::folder(workspace).join("nextest.toml");

@@ -53,7 +53,8 @@ impl Release {
     /// Reads a list that was derived from the commit. If the commit is at hand, the list must be what `derive` returns,
     /// so that nobody can edit it to pass the check.
     pub(super) fn recorded_list(&self, path: &str, derive: impl FnOnce() -> Result<String>) -> Result<String> {
-        let (name, file) = (&self.name, self.folder.join(path));
+        let name = &self.name;
+        let file = self.folder.join(path);
         if !self.has_commit() {
             println!("  this clone lacks the commit {name}, so {FOLDER}/{name}/{path} is taken on trust");
             return read(&file);

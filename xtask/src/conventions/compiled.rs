@@ -22,7 +22,8 @@ const EXEMPT_FOLDERS: &[&str] = &[
 
 /// Returns the candidate files for the `mod` lines of `file`, each with the folder of its own submodules.
 fn modules(file: &Path, folder: &Path, text: &str) -> Vec<(PathBuf, PathBuf)> {
-    let (mut found, mut path) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut path = None;
     for line in text.lines().map(str::trim).filter(|line| !line.starts_with("//")) {
         if let Some(named) = line.strip_prefix("#[path = \"").and_then(|rest| rest.strip_suffix("\"]")) {
             path = Some(file.with_file_name(named));

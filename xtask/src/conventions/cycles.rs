@@ -13,7 +13,8 @@ type Graph = BTreeMap<String, BTreeMap<String, String>>;
 fn cycles(folder: &Path, root: &Path, module: &[String], crate_name: &str) -> Vec<String> {
     let text = |path: &Path| std::fs::read_to_string(path).unwrap();
     let exported = exported(&text(root));
-    let (mut graph, mut found) = (Graph::new(), Vec::new());
+    let mut graph = Graph::new();
+    let mut found = Vec::new();
     let mut children: BTreeMap<String, Vec<std::path::PathBuf>> = BTreeMap::new();
     for path in super::files_below(folder).into_iter().filter(|path| path.extension().is_some_and(|end| end == "rs")) {
         let inner = path.strip_prefix(folder).unwrap().to_owned();
@@ -51,7 +52,9 @@ fn cycles(folder: &Path, root: &Path, module: &[String], crate_name: &str) -> Ve
         let below = folder.join(child);
         let inner_root =
             [below.join("mod.rs"), folder.join(format!("{child}.rs"))].into_iter().find(|path| path.exists());
-        if let Some(inner_root) = inner_root.filter(|_| below.is_dir()) {
+        if below.is_dir()
+            && let Some(inner_root) = inner_root
+        {
             let module: Vec<String> = module.iter().cloned().chain([child.clone()]).collect();
             found.extend(cycles(&below, &inner_root, &module, crate_name));
         }
@@ -61,7 +64,8 @@ fn cycles(folder: &Path, root: &Path, module: &[String], crate_name: &str) -> Ve
         let steps: Vec<String> = steps.map(|(from, to)| format!("{from} -> {to} ({})", graph[from][to])).collect();
         found.push(format!("{}: {}", folder.display(), steps.join(", ")));
         // Break this cycle to find the remaining ones.
-        let (last, first) = (cycle.last().unwrap(), cycle.first().unwrap());
+        let last = cycle.last().unwrap();
+        let first = cycle.first().unwrap();
         graph.get_mut(last).unwrap().remove(first);
     }
     found
@@ -90,7 +94,8 @@ fn cycle(graph: &Graph) -> Option<Vec<String>> {
 #[test]
 fn no_crate_has_a_module_cycle() {
     let workspace = crate::workspace::root().unwrap();
-    let (mut violations, mut crate_count) = (Vec::new(), 0);
+    let mut violations = Vec::new();
+    let mut crate_count = 0;
     for path in super::files_below(&workspace) {
         let source = path.parent().unwrap();
         let is_root = source.ends_with("src") && path.ends_with("lib.rs") | path.ends_with("main.rs");

@@ -42,7 +42,8 @@ fn machine_paths(text: &str) -> Vec<usize> {
 #[test]
 fn every_file_follows_the_conventions() {
     let root = crate::workspace::root().unwrap();
-    let (mut violations, mut rust_files) = (Vec::new(), 0);
+    let mut violations = Vec::new();
+    let mut rust_files = 0;
     for path in files_below(&root) {
         let relative = path.strip_prefix(&root).unwrap();
         // Skip binary files, such as images and databases.

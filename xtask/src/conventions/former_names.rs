@@ -64,7 +64,8 @@ fn the_book_and_the_examples_use_no_former_name() {
 #[test]
 fn the_book_and_the_examples_use_no_hidden_type() {
     let read = |path| std::fs::read_to_string(crate::workspace::root().unwrap().join(path)).unwrap();
-    let (facade, core) = (read("typed-sagas/src/lib.rs"), read("saga-core/src/lib.rs"));
+    let facade = read("typed-sagas/src/lib.rs");
+    let core = read("saga-core/src/lib.rs");
     let hidden = &(&exported_types(&facade, true) | &exported_types(&core, false)) - &exported_types(&facade, false);
     assert!(hidden.contains("Made") && !hidden.contains("StepOutput"), "{hidden:?}");
     let in_code = |name| ["`", "::", "<", ">", ",", ";", ")", "}", " {"].map(|next| format!("{name}{next}"));

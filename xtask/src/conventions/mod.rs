@@ -15,7 +15,9 @@ fn files_below(folder: &Path) -> Vec<PathBuf> {
     let mut pending = vec![folder.to_owned()];
     while let Some(folder) = pending.pop() {
         for entry in std::fs::read_dir(&folder).unwrap().map(Result::unwrap) {
-            let (path, kind, name) = (entry.path(), entry.file_type().unwrap(), entry.file_name());
+            let path = entry.path();
+            let kind = entry.file_type().unwrap();
+            let name = entry.file_name();
             // In a worktree `.git` is a file.
             if name == "target" || name == ".git" || path.ends_with("book/book") {
                 continue;

@@ -17,7 +17,8 @@ pub(super) fn references(source: &str, module: &[&str], crate_name: &str) -> Vec
     let mut reader = Reader { tokens: &tokens, at: 0, found: Vec::new() };
     let mut scope: Vec<String> = module.iter().map(|&segment| segment.to_owned()).collect();
     // The brace depth at which each inline module ends. `super` must be resolved against the innermost module.
-    let (mut depth, mut inline) = (0usize, Vec::new());
+    let mut depth = 0usize;
+    let mut inline = Vec::new();
     let mut resolved = 0;
     while let Some(token) = reader.tokens.get(reader.at) {
         match token.text.as_str() {
@@ -112,7 +113,8 @@ impl Reader<'_> {
             if self.text(0) == "{" {
                 self.at += 1;
                 while !matches!(self.text(0), "}" | "") {
-                    let (start, line) = (self.at, self.tokens[self.at].line);
+                    let start = self.at;
+                    let line = self.tokens[self.at].line;
                     self.tree(prefix, line);
                     // Skip tokens that do not parse as a tree, so that the loop terminates.
                     self.at += usize::from(self.at == start || self.text(0) == ",");
@@ -146,7 +148,9 @@ fn is_identifier(text: &str) -> bool {
 /// Splits the source into identifiers, `::` and single punctuation characters.
 fn tokens(source: &str) -> Vec<Token> {
     let text: Vec<char> = source.chars().collect();
-    let (mut at, mut line, mut tokens) = (0, 1, Vec::new());
+    let mut at = 0;
+    let mut line = 1;
+    let mut tokens = Vec::new();
     let get = |index: usize| text.get(index).copied().unwrap_or('\0');
     while at < text.len() {
         let start = at;
@@ -184,7 +188,8 @@ fn tokens(source: &str) -> Vec<Token> {
 }
 
 fn after_comment(text: &[char], start: usize) -> usize {
-    let (mut at, mut depth) = (start, 0usize);
+    let mut at = start;
+    let mut depth = 0usize;
     while at < text.len() {
         match text[at..].get(..2) {
             Some(['/', '*']) => (depth, at) = (depth + 1, at + 2),

@@ -31,7 +31,8 @@ fn ungated(source: &str) -> Vec<usize> {
         gate = match gate {
             Some((outer, true)) => Some((outer, code.starts_with("#["))),
             Some((outer, false)) if indentation > outer || code.starts_with([')', '{']) => gate,
-            _ => is_gate(code).then_some((indentation, true)),
+            _ if is_gate(code) => Some((indentation, true)),
+            _ => None,
         };
         if gate.is_none() && UNIX_ONLY.iter().any(|path| code.contains(path)) {
             found.push(index + 1);
@@ -55,7 +56,8 @@ fn is_for_users(path: &Path) -> bool {
 #[test]
 fn the_library_and_the_examples_need_unix_only_under_cfg() {
     let root = crate::workspace::root().unwrap();
-    let (mut violations, mut rust_files) = (Vec::new(), 0);
+    let mut violations = Vec::new();
+    let mut rust_files = 0;
     for path in files_below(&root) {
         let relative = path.strip_prefix(&root).unwrap();
         let text = || std::fs::read_to_string(&path).unwrap();

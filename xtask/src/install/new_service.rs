@@ -56,7 +56,8 @@ fn serve_orders(program: &Path, project: &Path) -> io::Result<()> {
             break address.to_owned();
         }
     };
-    let (cheap, costly) = (r#"{"item": "book", "cents": 1500}"#, r#"{"item": "book", "cents": 90000}"#);
+    let cheap = r#"{"item": "book", "cents": 1500}"#;
+    let costly = r#"{"item": "book", "cents": 90000}"#;
     expect_status(&address, "PUT /orders/order-1", cheap, 200)?;
     expect_status(&address, "PUT /orders/order-1", cheap, 200)?;
     expect_status(&address, "PUT /orders/order-1", costly, 409)?;
@@ -67,7 +68,8 @@ fn serve_orders(program: &Path, project: &Path) -> io::Result<()> {
 
     Command::new("sh").args(["-c", r#"kill -TERM "$0""#, &service.0.id().to_string()]).status()?;
     let log = log.collect::<io::Result<Vec<_>>>()?.join("\n");
-    let (status, counts) = (service.0.wait()?, ["charging", "releasing"].map(|action| log.matches(action).count()));
+    let status = service.0.wait()?;
+    let counts = ["charging", "releasing"].map(|action| log.matches(action).count());
     if !status.success() || counts != [1, 1] {
         return Err(io::Error::other(format!("expected one charge, one undo and a clean stop, got {status}:\n{log}")));
     }

@@ -16,7 +16,8 @@ const PACKAGE: &[&str] = &["package", "--quiet", "--no-verify", "--allow-dirty",
 /// program.
 pub(super) fn check(sandbox: &Sandbox<'_>, library: &Source) -> Result<PathBuf> {
     println!("  an application with open runs, and two releases of its payments library");
-    let (workspace, folder) = (sandbox.workspace, &sandbox.folder);
+    let workspace = sandbox.workspace;
+    let folder = &sandbox.folder;
     run_command(workspace.cargo(&[PACKAGE, &["--package", "payments", "--package", "saga-upgrade"]].concat()))?;
     let project = folder.join(library.name);
     std::fs::create_dir_all(&project).map_err(|error| format!("{}: {error}", project.display()))?;
@@ -34,7 +35,8 @@ pub(super) fn check(sandbox: &Sandbox<'_>, library: &Source) -> Result<PathBuf> 
         copy(&sandbox.target().join("debug/saga-upgrade"), &folder.join(name))?;
         Ok(folder.join(name))
     };
-    let (old, new) = (build(&old, "old-application")?, build(&new, "new-application")?);
+    let old = build(&old, "old-application")?;
+    let new = build(&new, "new-application")?;
     let mut scenario = Command::new(&new);
     scenario.arg("scenario").args([folder.join("orders.db"), old, new]);
     run_command(scenario)?;

@@ -27,7 +27,8 @@ fn lint(workspace: &Workspace, selection: &[&str]) -> Result<()> {
 
 /// Returns each published crate at the top of the workspace, once with each feature and once with none.
 fn selections(workspace: &Workspace) -> Result<Vec<(String, String)>> {
-    let (metadata, mut selections) = (metadata(&workspace.root, &["--no-deps"])?, Vec::new());
+    let metadata = metadata(&workspace.root, &["--no-deps"])?;
+    let mut selections = Vec::new();
     for package in packages(&metadata).filter(|package| package["publish"].is_null()) {
         let (Some(name), Some(manifest)) = (package["name"].as_str(), package["manifest_path"].as_str()) else {
             continue;

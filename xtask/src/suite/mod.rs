@@ -51,9 +51,14 @@ pub(crate) fn run(mut workspace: Workspace, scope: &Scope) -> Result<()> {
                 return Err(format!("the workspace has no crate `{package}`"));
             }
             workspace.only = Some(package.clone());
-            let without_tls = (package == "saga-postgres").then_some(WITHOUT_TLS);
-            let doctests = workspace.has_libraries().then_some(DOCTESTS);
-            ([FORMAT, LINTS, TESTS].into_iter().chain(without_tls).chain(doctests).collect(), vec!["the other crates"])
+            let mut stages = vec![FORMAT, LINTS, TESTS];
+            if package == "saga-postgres" {
+                stages.push(WITHOUT_TLS);
+            }
+            if workspace.has_libraries() {
+                stages.push(DOCTESTS);
+            }
+            (stages, vec!["the other crates"])
         }
     };
     let mut needed = Vec::from_iter(stages.iter().flat_map(|stage| stage.needs).copied());

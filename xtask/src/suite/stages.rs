@@ -71,7 +71,10 @@ pub(super) const LINTS: Stage = Stage {
     run: |workspace| {
         let mut all = workspace.cargo(&["clippy"]);
         // `--all-targets` would also check each target with `test = false` a second time, as a benchmark.
-        all.args(workspace.selected()).args(workspace.has_libraries().then_some("--lib"));
+        all.args(workspace.selected());
+        if workspace.has_libraries() {
+            all.arg("--lib");
+        }
         all.args(["--bins", "--tests", "--examples", "--all-features", "--", "-D", "warnings"]);
         as_one_check(run_command(all))
     },

@@ -21,8 +21,14 @@ const SERVER_TESTS: [(Program, &str); 2] = [
     (Program::MySql, "binary_id(saga-mysql::mysql)"),
 ];
 
-/// The crates that depend on `saga-cluster`, but start no database server.
+/// The crates that depend on `saga-cluster` only for a free port, and start no database server. If a crate is missing
+/// here, `-p` only installs servers that it does not need.
 const ONLY_PORTS: [&str; 4] = ["approval", "partial-recovery", "saga-console", "saga-nats"];
+
+/// The modules with the largest simulations: `events` in the tests of `saga-core`, and the others in those of
+/// `saga-http`. libtest matches these anywhere in a test's name, so the quick check also skips the unit tests in the
+/// module `events` of `saga-simulate`.
+const LARGEST_SIMULATIONS: [&str; 3] = ["events::", "verdicts::", "production::"];
 
 /// Returns the programs that the tests of the selected crates start.
 pub(super) fn programs(workspace: &Workspace) -> Vec<Tool> {
@@ -48,7 +54,7 @@ pub(super) fn programs(workspace: &Workspace) -> Vec<Tool> {
         (is_checked("book-snippets"), System(Program::Promtool)),
         (is_checked("saga-testing"), Tool::Venv(&LOCALSTRIPE)),
     ];
-    programs.into_iter().filter_map(|(is_needed, tool)| is_needed.then_some(tool)).collect()
+    programs.into_iter().filter(|(is_needed, _)| *is_needed).map(|(_, tool)| tool).collect()
 }
 
 pub(super) fn all(workspace: &Workspace) -> Result<Count, Failed> {
@@ -83,9 +89,10 @@ pub(super) fn quick(workspace: &Workspace) -> Result<Count, Failed> {
     let mut command = workspace.cargo(&["test", "--tests", "--all-features", "--no-fail-fast", "--quiet"]);
     let packages = workspace.default_members.iter().filter(|name| *name != "saga-tests");
     command.args(packages.flat_map(|name| ["-p", name])).args(["--", "--test-threads", &test_threads()]);
-    command
-        .args(["--skip", "events::", "--skip", "verdicts::", "--skip", "production::"])
-        .env(saga_programs::DISABLED, "1");
+    for module in LARGEST_SIMULATIONS {
+        command.args(["--skip", module]);
+    }
+    command.env(saga_programs::DISABLED, "1");
     // The tests that need a program are not part of this check, so they do not count as skipped.
     let count = Count { skipped: 0, ..run_libtest(command)? };
     require_at_least(workspace, MIN_QUICK_TESTS, count)

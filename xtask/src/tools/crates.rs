@@ -70,7 +70,8 @@ impl Crate {
 
     /// Returns the prebuilt package, if it can be downloaded here.
     pub(super) fn prebuilt(&self) -> Option<&'static str> {
-        self.conda_package.filter(|_| has_micromamba())
+        let package = self.conda_package?;
+        if has_micromamba() { Some(package) } else { None }
     }
 
     pub(super) fn install(&self, workspace: &Workspace) -> Result<()> {

@@ -78,7 +78,8 @@ impl Tool {
             Tool::Crate(tool) if tool.prebuilt().is_none() => {
                 Some("from crates.io, which takes a few minutes to build")
             }
-            Tool::Crate(_) | Tool::Conda(_) => packages::has_micromamba().then_some("from conda-forge"),
+            Tool::Crate(_) | Tool::Conda(_) if packages::has_micromamba() => Some("from conda-forge"),
+            Tool::Crate(_) | Tool::Conda(_) => None,
             Tool::NpmPackages => Some("from npm"),
             Tool::Venv(_) => Some("from PyPI"),
         }
@@ -134,9 +135,16 @@ pub(crate) fn set_up(workspace: &Workspace, tools: &[Tool]) -> Result<Vec<Tool>>
     for (tool, source) in planned.iter().filter(|(tool, _)| !matches!(tool, Tool::System(_))) {
         println!("  into {}: {tool}, {source}", workspace.tools().display());
     }
-    let with_apt = (!debian.is_empty()).then(|| apt_get(&debian));
-    let results = with_apt.into_iter().chain(planned.iter().map(|(tool, _)| tool.install(workspace)));
-    results.filter_map(Result::err).for_each(|error| println!("  {error}"));
+    if !debian.is_empty()
+        && let Err(error) = apt_get(&debian)
+    {
+        println!("  {error}");
+    }
+    for (tool, _) in &planned {
+        if let Err(error) = tool.install(workspace) {
+            println!("  {error}");
+        }
+    }
     missing_among(workspace, &missing)
 }
 
@@ -190,7 +198,8 @@ mod tests {
     fn packages_are_removed_only_when_their_lock_file_has_changed() {
         let target = tempfile::tempdir().unwrap();
         let workspace = Workspace { target: target.path().to_owned(), ..Workspace::find().unwrap() };
-        let (source, installed) = (workspace.root.join(packages::NPM_SOURCE), workspace.tools().join("npm"));
+        let source = workspace.root.join(packages::NPM_SOURCE);
+        let installed = workspace.tools().join("npm");
         std::fs::create_dir_all(installed.join("node_modules")).unwrap();
         std::fs::write(installed.join("node_modules/.package-lock.json"), "").unwrap();
         std::fs::copy(source.join("package-lock.json"), installed.join("package-lock.json")).unwrap();

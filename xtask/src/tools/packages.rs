@@ -19,7 +19,8 @@ pub(super) fn has_npm_packages(workspace: &Workspace) -> bool {
 }
 
 pub(super) fn install_npm_packages(workspace: &Workspace) -> Result<()> {
-    let (source, folder) = (workspace.root.join(NPM_SOURCE), workspace.tools().join("npm"));
+    let source = workspace.root.join(NPM_SOURCE);
+    let folder = workspace.tools().join("npm");
     let prepare = || {
         std::fs::create_dir_all(&folder)?;
         let copy = |name| std::fs::copy(source.join(name), folder.join(name)).map(drop);
@@ -66,8 +67,8 @@ impl Venv {
     }
 
     pub(super) fn install(&self, workspace: &Workspace) -> Result<()> {
-        let (venv, requirements) =
-            (workspace.tools().join(self.folder), workspace.root.join(self.source).join(REQUIREMENTS));
+        let venv = workspace.tools().join(self.folder);
+        let requirements = workspace.root.join(self.source).join(REQUIREMENTS);
         let mut create = Command::new("python3");
         create.args(["-m", "venv", "--clear"]).arg(&venv);
         run_command(create)?;
