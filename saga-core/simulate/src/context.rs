@@ -147,9 +147,9 @@ impl Context {
         let period = self.sagas.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max();
         let delay = self.lease * 4 + period.unwrap_or_default() * 2;
         self.record().excuse_until(self.now().plus(delay));
-        // A worker takes a permit, and dies before it starts the attempt. The runs that wait at the limit must poll again
-        // when that permit expires. Saved schedules of earlier versions must keep their choice points, and their lease
-        // is long enough to cover the delay.
+        // A worker takes a permit, and dies before it starts the attempt. The runs that wait at the limit must poll
+        // again when that permit expires. Saved schedules of earlier versions must keep their choice points, and their
+        // lease is long enough to cover the delay.
         if let Some(period) = period
             && self.chooser.mode.version >= Version::V3
         {

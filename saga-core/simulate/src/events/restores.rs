@@ -4,8 +4,8 @@
 //!
 //! - *At once*, before any worker runs again.
 //! - *Late*: the workers continue without a recovery, but it starts before they send an effect or end a run.
-//! - With an *unaware worker*: the recovery has started, but a worker continues for some seconds without having read it,
-//!   and may double effects.
+//! - With an *unaware worker*: the recovery has started, but a worker continues for some seconds without having read
+//!   it, and may double effects.
 
 use crate::backups::{Loss, LostCall, MAX_RESTORES};
 use crate::choice::Choice;
@@ -24,7 +24,8 @@ use saga_store::backend::Operation;
 use saga_store::{NewEntry, Write, recovery};
 use std::time::Duration;
 
-/// Separates the commits before a late recovery from the backup and from the recovery, although virtual time stands still.
+/// Separates the commits before a late recovery from the backup and from the recovery, although virtual time stands
+/// still.
 const TICK: Duration = Duration::from_millis(1);
 
 /// Returns a restore of each backup, unless the execution has had all its restores.
@@ -218,7 +219,8 @@ pub(crate) async fn start_late(context: &Context) -> bool {
     true
 }
 
-/// Starts the recovery after workers have advanced runs without it. Records which runs it lists, and wakes changed runs.
+/// Starts the recovery after workers have advanced runs without it. Records which runs it lists, and wakes changed
+/// runs.
 async fn recover_advanced_runs(context: &Context, since: Timestamp) -> Result<(), ClientError> {
     start_recovery(context, context.loss().unwrap_or_default(), since, false).await?;
     let unguarded = context.person().unguarded_runs().await?;

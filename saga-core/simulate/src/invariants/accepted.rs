@@ -74,8 +74,8 @@ fn is_action(item: &Item) -> bool {
     item.signal().is_none() && !matches!(item.command, Command::ChildReported { .. })
 }
 
-/// Whether the item is an unreadable signal that the run should have discarded. A run that waits for a signal has looked
-/// at every signal of that name, unless it is paused or unwinding.
+/// Whether the item is an unreadable signal that the run should have discarded. A run that waits for a signal has
+/// looked at every signal of that name, unless it is paused or unwinding.
 fn is_ignored_signal(run: &RunSnapshot, item: &Item, event: &str) -> bool {
     let Some((name, _)) = item.signal() else { return false };
     event == Kind::UnreadableSignal.event().name()

@@ -1,8 +1,8 @@
 //! An exclusive key has one holder, even among siblings and across turns, and the oldest run gets it first and without
 //! delay.
 //!
-//! In this file, "key" means an exclusive key. The invariants do not read the key's register: a run counts as its holder
-//! from its first call on.
+//! In this file, "key" means an exclusive key. The invariants do not read the key's register: a run counts as its
+//! holder from its first call on.
 
 use super::commit::{AfterCommit, TOLERANCE, latest};
 use crate::choice::Choice;
@@ -172,7 +172,7 @@ pub(super) fn check_delay(&AfterCommit { context, runs, run, commit }: &AfterCom
     }
     let key = key_of(context, run)?;
     let has_limits = context.sagas.limits().next().is_some();
-    // The first call can also wait at a limit. The times at which a cron schedule fires are not among the changes below.
+    // The first call can also wait at a limit. The runs of a cron schedule are not checked.
     if context.chooser.has_taken(may_delay_wakeup) || has_limits || context.is_scheduled {
         return None;
     }

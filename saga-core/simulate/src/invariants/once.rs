@@ -83,8 +83,8 @@ pub(super) fn note_append(context: &Context, run: &Run, append: &Append, generat
     if generation == Generation::New && suspends_or_ends {
         context.record().unclaimed.retain(|(id, call)| *id != run.id || is_denied(*call));
     }
-    // A claim is denied, and an operator marks the call as applied, so that it stands for the holder's effect. The world
-    // gets an effect to agree with the journal, but that one is no duplicate.
+    // A claim is denied, and an operator marks the call as applied, so that it stands for the holder's effect. The
+    // world gets an effect to agree with the journal, but that one is no duplicate.
     for pair in append.entries.windows(2) {
         let is_marked_applied = pair[0].kind == "review_settled" && pair[1].kind == "step_done";
         if is_marked_applied

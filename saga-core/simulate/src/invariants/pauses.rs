@@ -68,7 +68,8 @@ pub(crate) fn check_ends(context: &Context, runs: &Runs) -> Option<String> {
     None
 }
 
-/// Whether this very pause still blocks its run. It may have ended, while a later pause of a related run blocks the run.
+/// Whether this very pause still blocks its run. It may have ended, while a later pause of a related run blocks the
+/// run.
 fn is_active(run: &RunSnapshot, pause: &Pause) -> bool {
     run.active_pauses().any(|active| matches!(active.cause, PauseCause::Operator { run, .. } if run == pause.run))
 }

@@ -32,8 +32,8 @@ fn is_conflict_of_correct_saga(context: &Context, runs: &Runs, run: &RunSnapshot
     is_in_progress && !context.chooser.is_happy_path()
 }
 
-/// An operator rewinds past a payment, or abandons the child that made it. The payment keeps its claim, and the body then
-/// makes the same call again.
+/// An operator rewinds past a payment, or abandons the child that made it. The payment keeps its claim, and the body
+/// then makes the same call again.
 fn is_given_up_by_operator(runs: &Runs, holder: &Holder) -> bool {
     let is_rewound = |id, call| runs.by_id(id).is_some_and(|run| run.is_rewound(call));
     let is_given_up = |run: &RunSnapshot| {

@@ -26,7 +26,8 @@ impl Walk {
         }
     }
 
-    /// A completed run has all its effects, an unwound one only those that are kept, and an abandoned one names them all.
+    /// A completed run has all its effects, an unwound one only those that are kept, and an abandoned one names them
+    /// all.
     fn check_effects_match_end(&self) {
         // The ledger also has an entry for a read-only step. The names of those steps end in "look".
         let is_read_only = |call: CallNumber| self.run.step(call).unwrap().step.ends_with("look");
