@@ -505,3 +505,68 @@ pub async fn polite_order(cx: &mut Saga) -> Outcome {
 fn a_step_that_succeeds_only_after_the_restore_does_not_hide_a_lost_after_undo() {
     explore(polite_order).environment(World::clone).child::<apology>().replay("restored 1=refused").unwrap();
 }
+
+/// Whether a check has been unable to tell, which leaves its run in a review.
+#[derive(Default)]
+struct HasReview(AtomicBool);
+
+#[step(irreversible, verifiable(check = cannot_tell, settle = "1s"), not_idempotent)]
+pub async fn wire_blindly(cx: &StepCx<World>) -> Outcome {
+    cx.env().add(cx.key());
+    Ok(())
+}
+
+pub async fn cannot_tell(cx: &StepCx<World>) -> Outcome<CheckResult<()>> {
+    if !cx.env().holds(cx.effect_key()) {
+        return Ok(CheckResult::NotApplied);
+    }
+    cx.env().state::<HasReview>().0.store(true, Relaxed);
+    Ok(CheckResult::CannotTell)
+}
+
+#[step(read_only, idempotent)]
+pub async fn has_review(cx: &StepCx<World>) -> Outcome<bool> {
+    Ok(cx.env().state::<HasReview>().0.load(Relaxed))
+}
+
+#[step(compensable(undo = void_briefly), verifiable(check = find, detects_undo), idempotent(key))]
+pub async fn book_stubbornly(cx: &StepCx<World>, _item: &str) -> Outcome {
+    cx.env().apply(cx.key());
+    Ok(())
+}
+
+/// The effect comes back a minute later.
+pub async fn void_briefly(cx: &UndoCx<World>, _item: &str, _output: StepOutput<'_, ()>) -> Outcome {
+    let world = cx.env().clone();
+    let key = cx.effect_key().to_owned();
+    world.revert(&key);
+    tokio::spawn(async move {
+        tokio::time::sleep(minutes(1)).await;
+        world.add(&key);
+    });
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn blind_payout(cx: &mut Saga) -> Outcome {
+    wire_blindly(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn payout_then_order(cx: &mut Saga) -> Outcome {
+    start_detached(cx, blind_payout()).await;
+    sleep(cx, days(1)).await;
+    if *has_review(cx).await? {
+        book_stubbornly(cx, "charge").await?;
+        return Err(PlainFailure::refused("sold out"));
+    }
+    Ok(())
+}
+
+#[test]
+fn a_review_of_one_run_does_not_excuse_the_leftover_of_another() {
+    let family = explore(payout_then_order).environment(World::clone).child::<blind_payout>();
+    let found = family.replay("restored").expect_err("the charge comes back after its undo");
+    assert!(found.fault.contains("the journal records the effect as undone, but it exists"), "{found}");
+}

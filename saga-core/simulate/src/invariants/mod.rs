@@ -17,6 +17,7 @@
 //! | a review opens | `violations` | the saga has not violated a declaration |
 //! | a run is quarantined | `quarantines` | the cause is a crash loop or outdated code |
 //! | the end, after a restore | `restores` | no effect is doubled, left behind or missing unless a person is told |
+//! | | | a family that has ended, and is not listed, has exactly the effects that its journals record |
 //! | the end | `base::end` | no run is quarantined, and a turn that has ended has a successor |
 //! | | `inbox` | no item was consumed twice |
 //! | | `base::effect_keys` | each call has a key of its own, and each effect has the key of a call |

@@ -3,6 +3,7 @@
 //! An *unaware* worker is one that continues after a restore without having read the recovery. A run is *listed* if the
 //! recovery shows it to the operator as unguarded, because such a worker has advanced it.
 
+use super::base;
 use crate::backups::Loss;
 use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs, signal_waits};
@@ -27,6 +28,11 @@ pub(crate) fn check_doubles(context: &Context, runs: &Runs, loss: &Loss) -> Opti
 
 /// The journals agree with the world, except in a run that is listed or that a person can still put right.
 pub(crate) fn check_differences(context: &Context, runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> Option<String> {
+    check_lost_period(context, runs, reviews, loss).or_else(|| check_finished_families(context, runs, reviews, loss))
+}
+
+/// The journals account for what was done and undone in the lost period.
+fn check_lost_period(context: &Context, runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> Option<String> {
     for Difference { run, description } in differences(context, runs, loss) {
         if run.is_some_and(|run| is_listed(runs, loss, run)) {
             continue;
@@ -40,6 +46,27 @@ pub(crate) fn check_differences(context: &Context, runs: &Runs, reviews: &[Revie
         return Some(description);
     }
     None
+}
+
+/// A family that has ended has exactly the effects that its journals record, even if another one needs a person.
+///
+/// An order is refused after a restore, while a run that it has detached waits for a review. That review tells nobody
+/// about a charge that the order has left behind.
+fn check_finished_families(context: &Context, runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> Option<String> {
+    // If no run needs a person, all invariants of the end follow, and they include this one.
+    if loss.unguarded.is_empty() && !awaits_a_person(runs, reviews, loss) {
+        return None;
+    }
+    let is_finished =
+        |run: &&RunSnapshot| !is_family_open(runs, reviews, run.id) && !is_near_listed_run(runs, loss, run.id);
+    runs.iter().filter(is_finished).find_map(|run| base::check_effects(context, run, reviews))
+}
+
+/// Whether a listed run has the same root as this run, or has led to it. The operator who compares that run with the
+/// services comes across this one too.
+fn is_near_listed_run(runs: &Runs, loss: &Loss, id: RunId) -> bool {
+    let has_same_root = |listed: RunId| runs.root(listed) == runs.root(id);
+    loss.unguarded.iter().any(|listed| has_same_root(*listed) || runs.origins(id).any(|origin| origin == *listed))
 }
 
 /// Whether the run or one of its ancestors is listed.

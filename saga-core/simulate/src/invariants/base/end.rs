@@ -43,6 +43,21 @@ impl End {
         Completion::of(end.clone()).read().ok()
     }
 
+    /// Returns the end of one run, without `children`.
+    pub(super) fn of(context: &Context, stored: &RunSnapshot, reviews: &[ReviewRow]) -> End {
+        let row = &stored.row;
+        // The blocking review has the lowest number.
+        let review = reviews.iter().filter(|review| review.run == row.run).min_by_key(|review| review.review).cloned();
+        End {
+            state: row.state,
+            cancelled: row.cancel_requested,
+            run: Run::clone(stored),
+            world: context.world.clone(),
+            review,
+            children: Vec::new(),
+        }
+    }
+
     pub(crate) fn duplicate(&self) -> End {
         End {
             run: self.run.clone(),
@@ -69,7 +84,8 @@ impl End {
     }
 }
 
-/// Builds the [`End`] of the first run, with all other runs in `children`. Returns an error if an invariant is violated.
+/// Builds the [`End`] of the first run, with all other runs in `children`. Returns an error if an invariant is
+/// violated.
 pub(crate) fn build_end(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> Result<End, String> {
     let Some((first, others)) = runs.split_first() else {
         return Err("the run is not in the store".to_owned());
@@ -85,17 +101,7 @@ fn end_of_run(context: &Context, runs: &Runs, stored: &RunSnapshot, reviews: &[R
     if let Some(violation) = check_not_quarantined(stored).or_else(|| check_next_turn(runs, stored)) {
         return Err(violation);
     }
-    let row = &stored.row;
-    // The blocking review has the lowest number.
-    let review = reviews.iter().filter(|review| review.run == row.run).min_by_key(|review| review.review).cloned();
-    Ok(End {
-        state: row.state,
-        cancelled: row.cancel_requested,
-        run: Run::clone(stored),
-        world: context.world.clone(),
-        review,
-        children: Vec::new(),
-    })
+    Ok(End::of(context, stored, reviews))
 }
 
 /// No run is still quarantined at the end.

@@ -15,7 +15,7 @@ pub(crate) use unprovoked_reviews::check_unprovoked_reviews;
 
 use super::liveness;
 use crate::context::Context;
-use crate::runs::Runs;
+use crate::runs::{RunSnapshot, Runs};
 use saga_store::ReviewRow;
 
 /// Checks the keys in the world, and then each run.
@@ -26,6 +26,12 @@ pub(crate) fn check_end(context: &Context, end: &End, runs: &Runs, reviews: &[Re
     let is_held =
         |end: &End| runs.by_id(end.run.id).is_some_and(|run| liveness::is_held_by_others(context, runs, run, reviews));
     end.all().find_map(|run| check_run(context, run, &end.children, &is_held))
+}
+
+/// Compares only the effects of one run with the world.
+pub(super) fn check_effects(context: &Context, run: &RunSnapshot, reviews: &[ReviewRow]) -> Option<String> {
+    let definition = context.definitions.get(&*run.saga)?;
+    effects::check(context, &End::of(context, run, reviews), definition)
 }
 
 /// `is_held` tells whether something outside a run's journal blocks it, such as the holder of its exclusive key.
