@@ -13,7 +13,7 @@ use saga_engine::authoring::{PlainFailure, SagaType};
 use saga_engine::client::inside::request::{JoinsTransactions, Request};
 use saga_engine::{Client, ClientError, Handle, Uncommitted};
 use saga_model::contract::Class;
-use saga_model::exchange::FailureReport;
+use saga_model::exchange::{Code, FailureReport};
 use saga_store::outbox::MessageIds;
 use saga_store::{Refused, registers};
 use std::fmt;
@@ -170,7 +170,7 @@ async fn put_in_doubt<D: Driver>(pool: Arc<D::Pool>, request: &BarrierRequest) -
 }
 
 fn report(error: Error) -> FailureReport {
-    FailureReport::internal(error.class(), "database_failed", FailureReport::message_of(&error))
+    Code::DatabaseFailed.report(error.class(), FailureReport::message_of(&error))
 }
 
 impl<D: Driver> OwnConnection<Transaction<D>> for Database<D> {
@@ -195,7 +195,7 @@ impl<D: Driver> OwnConnection<Transaction<D>> for Database<D> {
                 Err(error) if error.sqlstate() == Some(IN_FAILED_TRANSACTION) => {
                     let message = "a statement failed, but the function returned `Ok`, so nothing was committed: \
                          return the error, or use a savepoint";
-                    Err(FailureReport::internal(Class::Refused, "ignored_error", message))
+                    Err(Code::IgnoredError.report(Class::Refused, message))
                 }
                 Err(error) => Err(report(error)),
             }

@@ -10,6 +10,7 @@ use crate::limits::MAX_LABELS;
 use crate::problem::{Kind, Problem};
 use saga_core::operator::StepPage;
 use saga_core::store::{Page, RunFilter, RunQuery};
+use saga_operator::Code;
 use saga_operator::details::Relation;
 
 pub(super) async fn caller(call: Call, _: NoParameters) -> Result<Caller, Problem> {
@@ -83,7 +84,7 @@ pub(super) async fn show(call: Call, _: NoParameters) -> Result<RunDetails, Prob
         output: view.output.map(Payload::of),
     };
     let open = || page.questions.iter().filter(|view| !view.offers.is_empty());
-    let unreadable = open().filter(|view| view.last.code.as_deref() == Some(saga_operator::UNREADABLE_SIGNAL));
+    let unreadable = open().filter(|view| Code::of(&view.last) == Some(Code::UnreadableSignal));
     Ok(RunDetails {
         labels: page.labels().map(str::to_owned).collect(),
         published_state: page.published_state().map(|state| Payload::of(state.to_owned())),

@@ -127,7 +127,7 @@ impl<S: SagaType> Replay<'_, S> {
         }
         loop {
             body.poll();
-            body.catch_up(run);
+            body.sync_with_journal(run);
             let requests = match &body.state {
                 BodyState::Pending(requests) => requests,
                 BodyState::Stuck(reason) | BodyState::Incompatible(reason) => return Err(reason.clone()),

@@ -123,7 +123,7 @@ impl Endpoint {
         }
         let mut log = attempt.log().lock();
         log.has_requests = true;
-        log.has_more_than_logins |= !is_login;
+        log.has_non_login_requests |= !is_login;
         result
     }
 

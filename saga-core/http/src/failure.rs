@@ -5,7 +5,7 @@ use crate::{encoding, grpc, not_found, status};
 use http::{HeaderMap, StatusCode};
 use saga_engine::authoring::{PlainFailure, Unstored};
 use saga_model::contract::Class;
-use saga_model::exchange::{Basis, Failure, KEY_FORGOTTEN, KEY_MISMATCH, KEY_REUSED};
+use saga_model::exchange::{Basis, Code, Failure};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -258,7 +258,7 @@ impl HttpFailure {
              have taken effect. Before a retry, give this request its own key with `.item(..)`, and leave the key of \
              the first unchanged. Mark a request without an effect with `.read_only()`"
         );
-        HttpFailure::new(Class::Unknown, Some(KEY_REUSED), message)
+        HttpFailure::new(Class::Unknown, Some(Code::KeyReused.name()), message)
     }
 
     pub(crate) fn key_mismatch(request: &str) -> HttpFailure {
@@ -266,7 +266,7 @@ impl HttpFailure {
             "{request} was not sent, because it has the step's key in another form than the service has seen. Use the \
              same `KeyForm` as the step's first request"
         );
-        HttpFailure::new(Class::Unknown, Some(KEY_MISMATCH), message)
+        HttpFailure::new(Class::Unknown, Some(Code::KeyMismatch.name()), message)
     }
 
     pub(crate) fn request_changed(request: &str) -> HttpFailure {
@@ -275,7 +275,7 @@ impl HttpFailure {
              which may have taken effect. If both are the same operation, look for it at the service and mark the step. \
              Only if they are separate, give this one its own key with `.item(..)` and retry"
         );
-        HttpFailure::new(Class::Unknown, Some(KEY_REUSED), message)
+        HttpFailure::new(Class::Unknown, Some(Code::KeyReused.name()), message)
     }
 
     pub(crate) fn key_changed(request: &str) -> HttpFailure {
@@ -283,7 +283,7 @@ impl HttpFailure {
             "{request} was not sent, because an earlier attempt may have taken effect with another idempotency key or \
              header. Restore the key and retry, or look for the effect at the service and mark the step"
         );
-        HttpFailure::new(Class::Unknown, Some(KEY_MISMATCH), message)
+        HttpFailure::new(Class::Unknown, Some(Code::KeyMismatch.name()), message)
     }
 
     pub(crate) fn key_forgotten(request: &str) -> HttpFailure {
@@ -291,7 +291,7 @@ impl HttpFailure {
             "{request} was not sent, because an earlier attempt may have taken effect, and the service no longer keeps \
              its idempotency key"
         );
-        HttpFailure::new(Class::Unknown, Some(KEY_FORGOTTEN), message)
+        HttpFailure::new(Class::Unknown, Some(Code::KeyForgotten.name()), message)
     }
 
     /// Removes these texts from the message, which is logged.

@@ -87,7 +87,7 @@ fn may_have_skipped_a_write(attempt: &AttemptView<'_>, request: &http::Request<B
     if has_token_in_url(request) {
         // A retry only logs in, and sends its write again with the new token in the URL. The token explains why the
         // request has changed, so the login does not count.
-        log.has_more_than_logins
+        log.has_non_login_requests
     } else {
         // The response to a login may also list what is left to do, so any request counts.
         log.has_requests
@@ -109,7 +109,7 @@ fn is_other_keyless_write(attempt: &AttemptView<'_>, request: &http::Request<Byt
         return true;
     }
     // A step's only request has a new timestamp in its retry. It is still the same operation.
-    let has_several_requests = first.is_shared || attempt.log().lock().has_more_than_logins;
+    let has_several_requests = first.is_shared || attempt.log().lock().has_non_login_requests;
     has_several_requests && first.request != digest.short()
 }
 

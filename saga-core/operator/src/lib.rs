@@ -36,7 +36,7 @@ pub use client::{Operator, OperatorClient};
 pub use refusal::{Refusal, require_whole_store};
 pub use role::{AnyRole, Identity, Principal, Right, Role, is_joint_name, is_same_person, is_sensitive, open_states};
 pub use saga_engine::client::amounts::{Amounts, Sums, can_have_amounts};
-pub use saga_model::decide::unreadable_signals::UNREADABLE_SIGNAL;
+pub use saga_model::exchange::Code;
 pub use saga_model::shape::form::{self, Field, FieldError, FieldKind, Form};
 pub use saga_store::Access;
 #[cfg(feature = "text")]

@@ -143,10 +143,10 @@ impl Context {
 
     /// Keeps the invariants from reporting the delays that a dead or frozen worker causes. Other workers must wait for
     /// its lease to expire, and its requests still count against rate limits.
-    pub(crate) fn excuse_lost_worker(&self) {
+    pub(crate) fn allow_delays_of_lost_worker(&self) {
         let period = self.sagas.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max();
         let delay = self.lease * 4 + period.unwrap_or_default() * 2;
-        self.record().excuse_until(self.now().plus(delay));
+        self.record().allow_delays_until(self.now().plus(delay));
         // A worker takes a permit, and dies before it starts the attempt. The runs that wait at the limit must poll
         // again when that permit expires. Saved schedules of earlier versions must keep their choice points, and their
         // lease is long enough to cover the delay.
@@ -170,8 +170,8 @@ impl Context {
 
     /// Like [`Context::disconnect`], for an outage that is longer by `extra`.
     pub(crate) async fn disconnect_for(&self, worker: u32, extra: Duration) {
-        self.excuse_lost_worker();
-        if let Some(until) = &mut self.record().excused_until {
+        self.allow_delays_of_lost_worker();
+        if let Some(until) = &mut self.record().delays_allowed_until {
             *until = until.plus(extra);
         }
         self.pace().add_outage(self.now().plus(extra));

@@ -168,7 +168,7 @@ impl FaultInjector {
             context.chooser.mark_disturbed((cx.run, cx.call, phase));
         }
         if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Killed) {
-            context.excuse_lost_worker();
+            context.allow_delays_of_lost_worker();
         }
         if matches!(choice, Choice::Transient | Choice::Refused | Choice::RequestLost | Choice::DieBefore) {
             self.note_request(phase, (cx.run, cx.call), &cx.effect_key, None);
@@ -218,7 +218,7 @@ impl FaultInjector {
                 failure(Class::Unknown, "the request is still in progress")
             }
             Choice::DieAfterCheckpoint => {
-                context.excuse_lost_worker();
+                context.allow_delays_of_lost_worker();
                 let _ = match self.real_env_attempt(phase) {
                     Some(attempt) => RealEnvAttempt { stops_at_checkpoint: true, ..attempt }.run(cx, input).await,
                     None => {

@@ -1,5 +1,6 @@
 //! The faults of steps that declare `heartbeat` or `checkpoint`.
 
+use saga_model::exchange::Code;
 use super::choice::Choice;
 use super::context::Context;
 use super::invariants::base::End;
@@ -8,7 +9,6 @@ use saga_engine::authoring::AttemptCx;
 use saga_engine::authoring::reporter::Reporter;
 use saga_engine::authoring::step::AttemptEnd;
 use saga_model::decide::Outcome;
-use saga_model::exchange::HEARTBEAT_MISSED;
 use saga_model::journal::{Entry, Phase};
 use std::sync::Arc;
 use std::time::Duration;
@@ -79,7 +79,7 @@ pub(crate) fn check_heartbeats(context: &Context, end: &End) -> Option<String> {
     }
     for (call, step) in std::iter::once(end).chain(&end.children).flat_map(|end| end.run.steps()) {
         if let Some((report, _)) = step.forward.last.as_deref()
-            && report.code.as_deref() == Some(HEARTBEAT_MISSED)
+            && Code::of(report) == Some(Code::HeartbeatMissed)
         {
             return Some(format!(
                 "{} ({call}) misses its heartbeat, although no delay was injected: call `cx.report_progress(..)` more \

@@ -1,5 +1,6 @@
 //! Runs one attempt of the user's own code, and compares its outcome with the world.
 
+use saga_model::exchange::Code;
 use super::context::Context;
 use super::network::http::attempt::HttpAttempt;
 use super::network::http::mocks::Traffic;
@@ -7,7 +8,7 @@ use super::network::link::Link;
 use super::network::real_io::{self, BlockingThreads};
 use super::network::{fake, handling};
 use super::world::World;
-use saga_engine::authoring::step_table::{AnyStep, AttemptInput, AttemptResult, UNRECORDABLE};
+use saga_engine::authoring::step_table::{AnyStep, AttemptInput, AttemptResult, };
 use saga_engine::authoring::{AttemptCx, CheckResult, DecodeError, FailureReport};
 use saga_engine::runtime::body::catch_async_panic;
 use saga_model::contract::duration::LONGEST;
@@ -203,7 +204,7 @@ fn has_blob_failure(link: &Link, outcome: &Outcome) -> bool {
 /// Describes the mistake if the step has failed with an error that cannot be journaled.
 pub(crate) fn unreadable_error(link: &Link, outcome: &Outcome) -> Option<String> {
     let (Outcome::Failed(report, None), Phase::Forward) = (outcome, link.phase) else { return None };
-    if report.code.as_deref() == Some(UNRECORDABLE) || has_blob_failure(link, outcome) {
+    if Code::of(report) == Some(Code::UnrecordableOutput) || has_blob_failure(link, outcome) {
         return None;
     }
     Some(format!(

@@ -78,7 +78,7 @@ pub(crate) struct Record {
     pub(crate) restarts: u32,
     pub(crate) archived: Vec<RunSnapshot>,
     /// The invariants ignore delays until this time, because a lost worker, a pause or an outage explains them.
-    pub(crate) excused_until: Option<Timestamp>,
+    pub(crate) delays_allowed_until: Option<Timestamp>,
     /// The time to which the clock last jumped, to simulate an expired deadline.
     pub(crate) jumped_to: Option<Timestamp>,
     pub(crate) killed: Vec<Killed>,
@@ -210,8 +210,8 @@ impl Rollout {
 }
 
 impl Record {
-    pub(crate) fn excuse_until(&mut self, until: Timestamp) {
-        self.excused_until = self.excused_until.max(Some(until));
+    pub(crate) fn allow_delays_until(&mut self, until: Timestamp) {
+        self.delays_allowed_until = self.delays_allowed_until.max(Some(until));
     }
 
     pub(crate) fn downtime_at(&self, now: Timestamp) -> Option<Downtime> {

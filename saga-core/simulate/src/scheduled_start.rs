@@ -78,7 +78,7 @@ impl ScheduleStore for SimulatedStore {
                 return std::future::pending().await;
             };
             if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {
-                self.context.excuse_lost_worker();
+                self.context.allow_delays_of_lost_worker();
             }
             if choice == Choice::Freeze {
                 chooser.freeze(self.worker, *lease / 2, write.starts.len() as u64);

@@ -7,7 +7,7 @@
 
 use super::choice::Choice;
 use super::context::Context;
-use super::events::restores::{self, Unnoticed};
+use super::events::restores::{self, CommitFate};
 use super::events::{self, deploys, handovers};
 use super::invariants::{self, Commit, quarantines};
 use super::real_env::transaction::Transaction;
@@ -91,10 +91,10 @@ impl SimulatedStore {
         context.chooser.gate(self.worker).await;
         let first = writes.first().and_then(Operation::as_write);
         if context.backups().is_some_and(|backups| backups.unnoticed.is_some()) {
-            match restores::classify(context, &writes).await {
-                Unnoticed::Continues => return commit_and_wake(writes).await,
-                Unnoticed::IsLast => drop(commit(writes).await?),
-                Unnoticed::IsTooLate => {}
+            match restores::fate_of_commit(context, &writes).await {
+                CommitFate::Continues => return commit_and_wake(writes).await,
+                CommitFate::IsLast => drop(commit(writes).await?),
+                CommitFate::IsTooLate => {}
             }
             restores::start_late(context).await;
             return context.chooser.die(self.worker).await;
@@ -122,7 +122,7 @@ impl SimulatedStore {
         let state = context.state_hash_before_commit(run, &description, entries, then).await;
         let choice = context.chooser.at(format!("worker {} commits {description}", self.worker), options, state).await;
         if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {
-            context.excuse_lost_worker();
+            context.allow_delays_of_lost_worker();
         }
         match choice {
             Choice::DieBefore => return context.chooser.die(self.worker).await,
@@ -164,7 +164,7 @@ impl SimulatedStore {
         context.clock.skip(deadline + Duration::from_secs(1));
         context.record().jumped_to = Some(context.now());
         // The worker's timers do not see the jump, so excuse their delay.
-        context.excuse_lost_worker();
+        context.allow_delays_of_lost_worker();
         if context.has_events {
             context.change();
         }
@@ -324,7 +324,7 @@ impl SimulatedStore {
         let choice = context.chooser.at(format!("worker {} {description}", self.worker), options, state).await;
         // After a store error, too, the run waits until its lease ends.
         if !matches!(choice, Choice::Go | Choice::Late) {
-            context.excuse_lost_worker();
+            context.allow_delays_of_lost_worker();
         }
         let unavailable = Err(StoreError::Unavailable("simulated".to_owned()));
         match choice {
@@ -484,7 +484,7 @@ wrap_store!(
                 // A worker that was frozen may have lost the run, in which case the store refuses the quarantine.
                 let result = context.store.quarantine(request.clone(), retry_in).await;
                 if is_outdated {
-                    context.record().excuse_until(context.now().plus(retry_in));
+                    context.record().allow_delays_until(context.now().plus(retry_in));
                     context.chooser.wake_driver.notify_one();
                 }
                 if matches!(result, Ok(Ok(()))) {

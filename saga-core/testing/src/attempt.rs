@@ -8,7 +8,7 @@ use saga_engine::runtime::body::catch_async_panic;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, StepContract};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{Code, CheckResult, FailureReport, Reread};
+use saga_model::exchange::{CheckResult, Code, FailureReport, Reread};
 use saga_model::journal::Phase;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};

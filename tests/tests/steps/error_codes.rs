@@ -159,7 +159,8 @@ fn the_book_shows_the_table_of_codes() {
             if let Some(advice) = code.advice()
                 && code.name().starts_with("restored_") == is_about_restores
             {
-                rows += &format!("| `{}` | {} | {} | {} |\n", code.name(), code.problem(), advice.look_up, advice.decide);
+                rows +=
+                    &format!("| `{}` | {} | {} | {} |\n", code.name(), code.problem(), advice.look_up, advice.decide);
             }
         }
         let path = format!("{}/../book/src/{page}", env!("CARGO_MANIFEST_DIR"));

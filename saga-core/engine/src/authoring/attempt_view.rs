@@ -6,7 +6,7 @@ use crate::key_forms::{AttemptForms, KeyUse};
 use crate::sync::Mutex;
 use saga_model::contract::{Class, Idempotency};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{Author, Basis, CheckResult, FailureReport, IN_PROGRESS, cut};
+use saga_model::exchange::{Author, Basis, CheckResult, Code, FailureReport, cut};
 use saga_model::journal::Phase;
 use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget, Operation};
 use saga_store::StoreError;
@@ -63,7 +63,7 @@ pub struct RequestLog {
     /// Whether the client has sent any request.
     pub has_requests: bool,
     /// Whether any of them was not for an OAuth token.
-    pub has_more_than_logins: bool,
+    pub has_non_login_requests: bool,
     /// What a preset has read from the responses to lookups.
     pub findings: Findings,
     /// A 404 or 410 that is not the service's own. It completes no undo, and is no answer to a check.
@@ -92,7 +92,14 @@ impl SharedLog {
 
 impl Requests {
     /// Corrects an outcome that claims more than its error and the attempt's requests prove.
-    pub(crate) fn correct(&self, outcome: &mut Outcome, author: &mut Author, basis: Basis, phase: Phase, forms: &AttemptForms) {
+    pub(crate) fn correct(
+        &self,
+        outcome: &mut Outcome,
+        author: &mut Author,
+        basis: Basis,
+        phase: Phase,
+        forms: &AttemptForms,
+    ) {
         let mut is_explicit = basis == Basis::Answer;
         // The response to another client shows only in the error's code.
         if let Outcome::Failed(report, _) | Outcome::Deferred(report, ..) = outcome

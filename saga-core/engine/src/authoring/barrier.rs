@@ -18,12 +18,12 @@
 
 use super::arity::{by_number_of_inputs, offer};
 use super::returned_error::{Downcast, IntoFailure, ReturnedError};
-use super::step::{AttemptResult, Operation, OperationFuture, UNRECORDABLE, failed, step_failed};
+use super::step::{AttemptResult, Operation, OperationFuture, failed, step_failed};
 use super::{Attempt, CheckResult, FailureReport, Input, PlainFailure, Step, StepCx};
 use crate::encoding::Encoding;
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
-use saga_model::exchange::Basis;
+use saga_model::exchange::{Basis, Code};
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::RunId;
 use std::error::Error;
@@ -133,7 +133,7 @@ impl StoredOutput {
         let decoded = plain.map(Payload::from_bytes).and_then(|payload| Ok((payload.clone(), payload.read()?)));
         decoded.map_err(|error| {
             let message = format!("the step has committed, but the output in its barrier row cannot be read: {error}");
-            FailureReport::internal(Class::Unknown, UNRECORDABLE, message)
+            Code::UnrecordableOutput.report(Class::Unknown, message)
         })
     }
 }
@@ -188,7 +188,7 @@ where
         // This attempt has done nothing yet. The engine keeps any doubt about an earlier one.
         let (transaction, row) = locked.map_err(|report| FailureReport { class: Class::Transient, ..report })?;
         if row.is_in_doubt {
-            return Err(FailureReport::internal(Class::Refused, TRANSACTION_ENDED, ENDED_BY_FUNCTION));
+            return Err(Code::TransactionEnded.report(Class::Refused, ENDED_BY_FUNCTION));
         }
         let locked = Locked {
             transaction,
@@ -222,7 +222,6 @@ impl<T> Made<'_, T> {
     }
 }
 
-const TRANSACTION_ENDED: &str = "transaction_ended";
 const ENDED_BY_FUNCTION: &str = "the step or its undo has ended its own transaction, so some of its writes may remain, \
      and it cannot be retried: find out which of the step's writes still exist, revert those by hand, and mark the step \
      as not applied or as undone. Then remove the `COMMIT` or `ROLLBACK` from the code";
@@ -237,7 +236,7 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
         let (locked, row) = match self.locked.await {
             Ok(locked) => locked,
             // An attempt that sent `COMMIT` and then lost its connection has left the engine without a doubt.
-            Err(report) if report.code.as_deref() == Some(TRANSACTION_ENDED) => {
+            Err(report) if Code::of(report) == Some(Code::TransactionEnded) => {
                 return Err(failure(FailureReport { class: Class::Unknown, ..report }));
             }
             Err(report) => return Err(failure(report)),

@@ -2,7 +2,7 @@
 
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
-use saga_model::exchange::{CheckResult, FailureReport};
+use saga_model::exchange::{CheckResult, Code};
 use std::time::Duration;
 
 /// How far a payment has got.
@@ -70,7 +70,7 @@ impl Findings {
         if let Some(search) = self.search.filter(|_| claims_absence) {
             let message = "a search has not found the effect, which proves nothing because its index can lag: look in \
                            a list instead";
-            let report = FailureReport::internal(Class::Unknown, "search_may_lag", message);
+            let report = Code::SearchMayLag.report(Class::Unknown, message);
             *outcome = if search.may_catch_up {
                 // A deferred attempt gets the usual backoff, but does not count against the retry policy.
                 Outcome::Deferred(report, None, Duration::ZERO)

@@ -4,7 +4,7 @@
 mod sql;
 
 use saga_model::contract::Class;
-use saga_model::exchange::{Basis, Failure, FailureReport, IN_PROGRESS, StepError};
+use saga_model::exchange::{Basis, Code, Failure, FailureReport, StepError};
 use serde::{Deserialize, Serialize};
 use std::convert::Infallible;
 use std::error::Error;
@@ -116,7 +116,7 @@ impl PlainFailure {
     ///
     /// In your own error type, mark such a variant `#[failure(unknown, code = "in_progress")]`.
     pub fn in_progress(message: impl Into<String>) -> PlainFailure {
-        let origin = Origin { code: Some(IN_PROGRESS.to_owned()), reference: None };
+        let origin = Origin { code: Some(Code::InProgress.name().to_owned()), reference: None };
         PlainFailure { origin: Unstored(Some(Box::new(origin))), ..PlainFailure::unknown(message) }
     }
 

@@ -9,8 +9,7 @@ use super::returned_error::{Downcast, IntoFailure, ReturnedError};
 use saga_model::contract::{Class, StepContract, StepName};
 use saga_model::decide::Outcome;
 use saga_model::definition::outline::Chain;
-pub use saga_model::exchange::UNRECORDABLE;
-use saga_model::exchange::{Author, Basis, CheckResult, DecodeError, Failure, FailureReport, catch_panic};
+use saga_model::exchange::{Author, Basis, CheckResult, Code, DecodeError, Failure, FailureReport, catch_panic};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_store::{Append, Refused, StoreFuture, Written};
@@ -198,7 +197,7 @@ pub(crate) fn unrecordable(error: &PayloadError) -> Outcome {
         }
         _ => format!("the step returned, but {error}"),
     };
-    Outcome::Failed(FailureReport::internal(Class::Unknown, UNRECORDABLE, message), None)
+    Outcome::Failed(Code::UnrecordableOutput.report(Class::Unknown, message), None)
 }
 
 pub(crate) enum Operation<'a, S: Step> {

@@ -1,14 +1,12 @@
 //! The type-erased steps that an engine can run.
 
+pub use super::step::AttemptResult;
 use super::step::{AttemptEnd, Operation};
-pub use super::step::{AttemptResult, UNRECORDABLE};
-use super::{
-    Attempt, AttemptCx, DecodeError, EnvironmentOf, FailureReport, FindsEnvironment, Identity, InputReader, Step,
-    StepCx,
-};
+use super::{Attempt, AttemptCx, DecodeError, EnvironmentOf, FindsEnvironment, Identity, InputReader, Step, StepCx};
 use saga_model::contract::{Class, Idempotency, StepContract};
 use saga_model::decide::Outcome;
 use saga_model::definition::Definition;
+use saga_model::exchange::Code;
 use saga_model::journal::Phase;
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
@@ -248,5 +246,5 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
 pub(super) fn missing(phase: Phase) -> Outcome {
     let function = phase.name();
     let text = format!("the step has no {function}, or the {function} needs an output that is not known");
-    Outcome::Failed(FailureReport::internal(Class::Refused, "missing", text), None)
+    Outcome::Failed(Code::Missing.report(Class::Refused, text), None)
 }

@@ -183,7 +183,13 @@ pub fn attempt_input(inputs: Payload, evidence: Vec<(CallNumber, Payload)>, made
 pub fn step_failed<S: Step>(error: &S::Error) -> Outcome {
     let mut outcome = super::step::step_failed(error);
     if !S::CONTRACT.is_transactional() && !S::CONTRACT.is_read_only() {
-        Requests::default().correct(&mut outcome, &mut Author::Application, error.__basis(), Phase::Forward, &AttemptForms::default());
+        Requests::default().correct(
+            &mut outcome,
+            &mut Author::Application,
+            error.__basis(),
+            Phase::Forward,
+            &AttemptForms::default(),
+        );
     }
     outcome
 }

@@ -4,10 +4,11 @@
 
 use super::arity::{by_number_of_inputs, offer};
 use super::returned_error::{IntoFailure, ReturnedError};
-use super::step::{AttemptEnd, AttemptResult, Commit, Operation, OperationFuture, UNRECORDABLE, failed, step_failed};
-use super::{Attempt, DecodeError, FailureReport, Input, Step, StepCx, StoreFailure};
+use super::step::{AttemptEnd, AttemptResult, Commit, Operation, OperationFuture, failed, step_failed};
+use super::{Attempt, DecodeError, Input, Step, StepCx, StoreFailure};
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
+use saga_model::exchange::Code;
 use saga_model::payload::Payload;
 use saga_store::outbox::MessageIds;
 use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Written};
@@ -103,7 +104,7 @@ fn adapt_transactional_step<'a, S: Step, T: Send + 'static, E: IntoFailure<S::Er
                 Ok(output) => Ok(with_commit(open, Outcome::Done(output))),
                 Err(error) => {
                     let message = format!("the step returned, but {error}");
-                    Ok(Outcome::Failed(FailureReport::internal(Class::Refused, UNRECORDABLE, message), None).into())
+                    Ok(Outcome::Failed(Code::UnrecordableOutput.report(Class::Refused, message), None).into())
                 }
             },
             Ok((open, Err(error))) => Ok(roll_back(open, step_failed(&error)).await.with_error(error)),
@@ -149,7 +150,7 @@ fn with_commit<T: Send + 'static>(Open { transaction, finish, .. }: Open<T>, out
 
 fn no_transaction(cause: NoTransaction) -> AttemptEnd {
     let NoTransaction::Store(error) = cause else { return Err(DecodeError::OtherStore) };
-    let report = FailureReport::internal(Class::Transient, "no_transaction", error.to_string());
+    let report = Code::NoTransaction.report(Class::Transient, error.to_string());
     // Other errors are not outages, so waiting for the store would not help.
     let is_outage = matches!(error, StoreError::Unavailable(_) | StoreError::Replaced(_));
     Ok(AttemptResult {

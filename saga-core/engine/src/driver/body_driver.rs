@@ -18,9 +18,9 @@ impl BodyDriver {
         self.body.as_ref().map_or(&BodyState::Unknown, |body| &body.state)
     }
 
-    pub(super) fn catch_up(&mut self, run: &Run) {
+    pub(super) fn sync_with_journal(&mut self, run: &Run) {
         if let Some(body) = &mut self.body {
-            body.catch_up(run);
+            body.sync_with_journal(run);
         }
     }
 

@@ -3,13 +3,13 @@
 use crate::authoring::AttemptCx;
 use crate::authoring::reporter::Reporter;
 use crate::authoring::step::AttemptEnd;
-use crate::authoring::step_table::{AttemptResult, AnyStep, ApplyHooks, AttemptFuture, AttemptInput};
+use crate::authoring::step_table::{AnyStep, ApplyHooks, AttemptFuture, AttemptInput, AttemptResult};
 use crate::runtime::body::catch_async_panic;
 use crate::runtime::hooks::HookChain;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, StepContract};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{Author, BLOB_STORE_FAILED, FailureReport, HEARTBEAT_MISSED};
+use saga_model::exchange::{Author, Code, FailureReport};
 use saga_model::journal::Phase;
 use saga_store::blobs::BlobAccess;
 use std::sync::Arc;
@@ -58,7 +58,7 @@ async fn until_silent(attempt: AttemptFuture, reporter: Arc<Reporter>, heartbeat
         end = attempt => end,
         () = reporter.silence(heartbeat) => {
             let message = format!("the step has reported no progress within its heartbeat of {heartbeat:?}");
-            Ok(Outcome::Failed(FailureReport::internal(Class::Unknown, HEARTBEAT_MISSED, message), None).into())
+            Ok(Outcome::Failed(Code::HeartbeatMissed.report(Class::Unknown, message), None).into())
         }
     }
 }
@@ -69,7 +69,7 @@ async fn unless_overdue(attempt: AttemptFuture, deadline: Instant) -> AttemptEnd
         return attempt.await;
     }
     let message = "a hook did not start the attempt within the step's timeout";
-    Ok(Outcome::Failed(FailureReport::internal(Class::Transient, "hook_timed_out", message), None).into())
+    Ok(Outcome::Failed(Code::HookTimedOut.report(Class::Transient, message), None).into())
 }
 
 /// Without a `deadline`, the timeout starts at the first poll.
@@ -92,11 +92,11 @@ async fn run_with_timeout(
                 Phase::Check => "the check",
                 Phase::Undo => "the undo",
             };
-            let report = FailureReport::internal(Class::Unknown, "panicked", format!("{function} panicked: {message}"));
+            let report = Code::Panicked.report(Class::Unknown, format!("{function} panicked: {message}"));
             Ok(Outcome::Failed(report, None).into())
         }
         Err(_) => {
-            let report = FailureReport::internal(Class::Unknown, "timed_out", format!("no answer within {timeout:?}"));
+            let report = Code::TimedOut.report(Class::Unknown, format!("no answer within {timeout:?}"));
             Ok(Outcome::Failed(report, None).into())
         }
     };
@@ -123,7 +123,7 @@ fn attribute_to_blob_store(AttemptResult { outcome, author, .. }: &mut AttemptRe
     metrics::counter!("saga_blob_store_failures_total").increment(1);
     warn!(%error, "the attempt failed because of the blob store");
     let class = if report.class == Class::Unknown { Class::Unknown } else { Class::Transient };
-    let attributed = FailureReport::internal(class, BLOB_STORE_FAILED, error.to_string());
+    let attributed = Code::BlobStoreFailed.report(class, error.to_string());
     *outcome = Outcome::Failed(FailureReport { reference: report.reference.clone(), ..attributed }, None);
     *author = Author::Engine;
 }

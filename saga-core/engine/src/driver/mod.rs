@@ -42,7 +42,7 @@ mod unreadable_signals;
 mod validation;
 mod write;
 
-pub(super) use self::exclusive::sweep_keys;
+pub(super) use self::exclusive::sweep_exclusive_keys;
 pub(super) use self::once::sweep_claims;
 
 use self::attempts::Attempts;

@@ -91,7 +91,7 @@ impl RunDriver {
     fn report_unprotected_effect(&mut self, call: CallNumber, problem: &str) {
         let kind = Discrepancy::AmountDiffers;
         let message = format!("{problem}. Nothing keeps another call from repeating this effect");
-        let report = FailureReport::internal(Class::Unknown, kind.name(), message);
+        let report = kind.code().report(Class::Unknown, message);
         let review = self.open_discrepancy(call, kind.review(call), report);
         self.journal.review_changes.extend(review);
     }

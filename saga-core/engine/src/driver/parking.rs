@@ -2,7 +2,6 @@
 
 use super::{RunDriver, Stop};
 use crate::runtime::shared::Shared;
-use saga_model::decide::arrivals;
 use saga_model::run::Timestamp;
 use saga_store::Due;
 use std::time::Duration;
@@ -31,7 +30,7 @@ impl RunDriver {
     /// Sets the run's status if it is suspended until a request's quiet time.
     fn explain_late_request(&mut self, until: Option<Timestamp>) {
         let Some(until) = until else { return };
-        if arrivals(&self.run, self.registered.definition).any(|(_, quiet_time)| quiet_time == until) {
+        if self.run.late_arrivals(self.registered.definition).any(|(_, quiet_time)| quiet_time == until) {
             let reason = format!("waits until {until}, because an unanswered request may still arrive");
             self.journal.wait_reason = Some(reason);
         }

@@ -17,8 +17,8 @@ use crate::telemetry::metrics::count_store_error;
 use crate::telemetry::spans::{AttemptSpans, Fields};
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, StepContract};
-use saga_model::decide::{AuthoredOutcome, AttemptStart, Outcome, outcome};
-use saga_model::exchange::{CheckResult, FailureReport};
+use saga_model::decide::{AttemptStart, AuthoredOutcome, Outcome, outcome};
+use saga_model::exchange::{CheckResult, Code};
 use saga_model::journal::{Entry, Phase, Reason};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::{LeaseAction, Refused};
@@ -85,7 +85,7 @@ impl RunDriver {
             }
             let Some(step) = self.registered.steps.get(&state.step) else { continue };
             let contract = &shared.registry.retries.apply(step.contract());
-            let report = FailureReport::internal(Class::Transient, "not_sent", reason);
+            let report = Code::NotSent.report(Class::Transient, reason);
             let unsent = Outcome::Deferred(report, None, Duration::ZERO);
             let started_at = shared.clock.now();
             for entry in outcome(&self.run, contract, call, phase, unsent, started_at, shared.random.jitter()) {
@@ -370,7 +370,7 @@ impl RunDriver {
             // The database has rejected the writes at the commit, as a deferred constraint does. The step has failed.
             Ok(Err(Refused::Rejected(message))) => {
                 let AttemptInfo { call, phase, contract, started_at, .. } = ended;
-                let failed = Outcome::Failed(FailureReport::internal(Class::Refused, "rejected", message), None);
+                let failed = Outcome::Failed(Code::Rejected.report(Class::Refused, message), None);
                 ended.spans.record(&failed);
                 facts.extend(outcome(&self.run, contract, call, phase, failed, started_at, 0.0));
                 Err(Stop::Reload(facts))
@@ -378,7 +378,7 @@ impl RunDriver {
             // The transaction has conflicted with another one. The step is retried.
             Ok(Err(Refused::Conflict(message))) => {
                 let AttemptInfo { call, phase, contract, started_at, .. } = ended;
-                let report = FailureReport::internal(Class::Transient, "conflict", message);
+                let report = Code::Conflict.report(Class::Transient, message);
                 let deferred = Outcome::Deferred(report, None, Duration::ZERO);
                 ended.spans.record(&deferred);
                 let contract = &shared.registry.retries.apply(contract);

@@ -7,7 +7,7 @@ use saga_model::decide::{Next, Permits, Situation, StepTypes, next};
 
 impl RunDriver {
     pub(super) fn decide(&mut self, shared: &Shared) -> Next {
-        self.body.catch_up(&self.run);
+        self.body.sync_with_journal(&self.run);
         self.inbox.skip_unreadable(self.run.id, self.body.state());
         let granted = self.granted(shared);
         let breakers = self.open_breakers(shared);

@@ -15,6 +15,7 @@ use crate::storage::{codec, new_run};
 use crate::sync::Mutex;
 use saga_model::decide::{Item, Outcome, RunSummary, State};
 use saga_model::definition::StoredDefinition;
+use saga_model::exchange::Code;
 use saga_model::journal::{By, Entry, Phase, Run};
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{RunId, Timestamp};
@@ -377,7 +378,7 @@ async fn await_replay(
         }
         let failed = entries.iter().find_map(|(_, entry)| match entry {
             // A step without evidence never returns, so its timeout is expected.
-            Entry::AttemptFailed { report, .. } if report.code.as_deref() != Some("timed_out") => {
+            Entry::AttemptFailed { report, .. } if Code::of(report) != Some(Code::TimedOut) => {
                 Some(report.message.clone())
             }
             Entry::ReviewOpened { last, .. } => Some(last.message.clone()),

@@ -11,6 +11,7 @@ use crate::storage::codec::{self, LoadError};
 use crate::storage::reviews::has_opened_since;
 use saga_model::decide::{State, once};
 use saga_model::definition::{Revision, Values};
+use saga_model::exchange::Code;
 use saga_model::journal::{Run, StepState};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::{DefinitionRow, Page, ReviewRow, RunFilter, StoreError, registers};
@@ -156,7 +157,7 @@ async fn is_reported(
     step: &StepState,
 ) -> Result<bool, StoreError> {
     let reports_it = |review: &ReviewRow| {
-        review.last.code.as_deref() == Some(once::KEY_CHANGED)
+        Code::of(&review.last) == Some(Code::OnceKeyChanged)
             && (&review.saga, review.step.as_deref()) == (&run.saga, Some(name))
             && review.opened > step.intended
             && (review.run, review.call) != (run.id, Some(call))

@@ -103,9 +103,9 @@ impl Body {
     }
 
     /// Prepares the search for recorded answers: see [`PendingRequests::catch_up`].
-    pub fn catch_up(&mut self, run: &Run) {
+    pub fn sync_with_journal(&mut self, run: &Run) {
         if let BodyState::Pending(unanswered) = &mut self.state {
-            unanswered.catch_up(run);
+            unanswered.sync_with_journal(run);
         }
     }
 

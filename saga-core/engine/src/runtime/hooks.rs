@@ -8,7 +8,7 @@ use crate::authoring::step_table::AttemptFuture;
 use crate::sync::Mutex;
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
-use saga_model::exchange::FailureReport;
+use saga_model::exchange::{Code, FailureReport};
 use saga_model::journal::{Phase, RunContext};
 use saga_model::run::{CallNumber, RunId};
 use std::fmt;
@@ -109,7 +109,7 @@ fn result_of(end: &AttemptEnd) -> Result<(), FailureReport> {
     match end.as_ref().map(|result| &result.outcome) {
         Ok(Outcome::Failed(report, _) | Outcome::Deferred(report, ..)) => Err(report.clone()),
         Ok(_) => Ok(()),
-        Err(error) => Err(FailureReport::internal(Class::Transient, "unreadable", error.to_string())),
+        Err(error) => Err(Code::Unreadable.report(Class::Transient, error.to_string())),
     }
 }
 

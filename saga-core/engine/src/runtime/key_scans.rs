@@ -8,10 +8,10 @@ use tokio::time::Instant;
 
 /// Keyed by the name in `exclusive(..)`. A scan holds the lock, so all runs that queue for the lock share the next
 /// scan.
-pub(crate) type KeyScans = Mutex<BTreeMap<&'static str, KeyScan>>;
+pub(crate) type ExclusiveKeyScans = Mutex<BTreeMap<&'static str, ExclusiveKeyScan>>;
 
 #[derive(Debug, Default)]
-pub(crate) struct KeyScan {
+pub(crate) struct ExclusiveKeyScan {
     /// When the last complete scan began, by the store's clock.
     pub(crate) began: Option<Timestamp>,
     /// The next scan lists the runs that were created at this time or later.

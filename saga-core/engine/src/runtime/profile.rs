@@ -9,7 +9,6 @@ use std::time::Duration;
 
 /// How a worker paces itself, and which of its optional work it does. Users choose [`Settings`](crate::Settings) instead.
 #[derive(Debug, Clone)]
-#[allow(dead_code, reason = "the driver does not read its fields yet")]
 pub(crate) struct Profile {
     // Starting an engine.
     /// Whether the settings must be in their documented ranges. The simulator chooses its own.

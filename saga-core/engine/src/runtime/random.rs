@@ -28,11 +28,6 @@ impl Random {
         }
     }
 
-    /// Returns whether this is a simulation. Use a field of `Profile` instead.
-    pub(crate) fn is_simulated(&self) -> bool {
-        self.is_deterministic()
-    }
-
     /// Returns whether IDs and jitter are the same in each execution.
     pub(crate) fn is_deterministic(&self) -> bool {
         matches!(self, Random::Deterministic { .. })

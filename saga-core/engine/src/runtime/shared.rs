@@ -5,7 +5,7 @@ use super::completion::{Completion, CompletionWaiters, Ending};
 use super::crash_throttle::CrashThrottle;
 use super::hooks::AnyHook;
 use super::incidents::LocalIncidents;
-use super::key_scans::KeyScans;
+use super::key_scans::ExclusiveKeyScans;
 use super::leases::{HeldLease, HeldLeases, StoreClock};
 use super::limits::Limits;
 use super::losses::Losses;
@@ -80,7 +80,7 @@ pub(crate) struct Shared {
     pub(crate) limits: Limits,
     pub(crate) breakers: Breakers,
     pub(crate) incidents: LocalIncidents,
-    pub(crate) key_scans: KeyScans,
+    pub(crate) key_scans: ExclusiveKeyScans,
     /// `None` without [`Profile::remembers_key_forms`].
     pub(crate) key_forms: Option<Arc<WorkerForms>>,
     pub(crate) write_ahead: WriteAhead,

@@ -6,7 +6,7 @@
 use saga_model::contract::Class;
 use saga_model::decide::recaller;
 use saga_model::definition::Definition;
-use saga_model::exchange::FailureReport;
+use saga_model::exchange::{Code, FailureReport};
 use saga_model::journal::{By, Cause, End, Entry, Look, Phase, Run};
 use saga_model::run::{CallNumber, RunId};
 use std::time::Duration;
@@ -14,9 +14,6 @@ use tracing::field::display;
 
 /// Replaces a message that may quote a redacted value.
 const REDACTED: &str = "[redacted]";
-
-/// The code of an attempt that its own worker has given up.
-const INTERRUPTED: &str = "interrupted";
 
 /// Logs the entries of one commit. `run` already includes them.
 pub(crate) fn log_committed(run: &Run, definition: &Definition, entries: &[Entry]) {
@@ -30,12 +27,11 @@ pub(crate) fn log_committed(run: &Run, definition: &Definition, entries: &[Entry
                 attempt(*call, *phase).log_failure(report, Some(*again_in), false);
             }
             Entry::AttemptLost { call, phase } => {
-                let report =
-                    FailureReport::internal(Class::Unknown, "worker_lost", "the worker was lost during the attempt");
+                let report = Code::WorkerLost.report(Class::Unknown, "the worker was lost during the attempt");
                 attempt(*call, *phase).log_failure(&report, None, true);
             }
             Entry::AttemptInterrupted { call, phase } => {
-                let report = FailureReport::internal(Class::Unknown, INTERRUPTED, "the worker interrupted the attempt");
+                let report = Code::Interrupted.report(Class::Unknown, "the worker interrupted the attempt");
                 attempt(*call, *phase).log_failure(&report, None, true);
             }
             Entry::Looked { call, found, again_in } => attempt(*call, Phase::Check).log_check(found, *again_in),
@@ -168,7 +164,9 @@ impl Attempt<'_> {
             Class::Unknown => "unknown",
         };
         // A refused step is a normal business outcome, and `run_due` interrupts a healthy import in every invocation.
-        let resumes = is_internal && code.as_deref() == Some(INTERRUPTED) && self.run.checkpoint(self.call).is_some();
+        let resumes = is_internal
+            && code.as_deref() == Some(Code::Interrupted.name())
+            && self.run.checkpoint(self.call).is_some();
         if self.phase == Phase::Forward && (report.class == Class::Refused || resumes) {
             info!(%run, saga, step, call, phase, attempt, class, code, reason, next, retry_in_ms, "attempt failed");
         } else {

@@ -72,7 +72,7 @@ impl PendingRequests {
 
     /// Indexes the requests and results that were added since the last call, so that the next decision need not look at
     /// every request. No decision depends on whether it is called. `run` must always be the same run, and only grow.
-    pub fn catch_up(&mut self, run: &Run) {
+    pub fn sync_with_journal(&mut self, run: &Run) {
         if self.requests.len() <= FEW {
             self.index = None;
             return;
@@ -274,7 +274,7 @@ mod tests {
                         next += 1;
                     }
                     6 => pending.remove(pending.first_recorded(&run).map_or(CallNumber(call), |(first, _)| first.call)),
-                    _ => pending.catch_up(&run),
+                    _ => pending.sync_with_journal(&run),
                 }
                 let wanted = pending.iter().filter(|request| request.kind != RequestKind::Withdrawn);
                 let settled =
@@ -294,7 +294,7 @@ mod tests {
         (0..100).rev().for_each(|call| end_sleep(&mut run, call));
         let mut pending: PendingRequests = (0..100).map(request).collect();
         for call in (20..100).rev().map(CallNumber) {
-            pending.catch_up(&run);
+            pending.sync_with_journal(&run);
             let index = pending.index.as_ref().unwrap();
             assert_eq!(pending.unindexed_results(&run, index).count(), 0);
             assert_eq!(index.results.first().map(|first| first.call), Some(call));

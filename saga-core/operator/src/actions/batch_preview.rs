@@ -382,7 +382,7 @@ impl Builder<'_> {
                     Some(Action::Retry) => meaning_of_retry(concern),
                     _ => "It may have effects that its journal lacks, and those stay.",
                 };
-                (action, format!("in review (`{}`). {}", concern.code(), meaning.trim_end_matches('.')))
+                (action, format!("in review (`{}`). {}", concern.code().name(), meaning.trim_end_matches('.')))
             }
             (action, _) => (action, format!("in review ({})", review.reason.name().replace('_', " "))),
         };

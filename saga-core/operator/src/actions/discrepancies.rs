@@ -11,15 +11,12 @@ use saga_engine::{ClientError, storage::reviews, telemetry::metrics::count_revie
 use saga_model::contract::Class;
 use saga_model::decide::directive::EffectReport;
 use saga_model::decide::effect_reports::{abandoned_report, contradiction, is_abandoned_in_doubt};
-use saga_model::exchange::{FailureReport, cut};
+use saga_model::exchange::{Code, FailureReport, cut};
 use saga_model::journal::{Discrepancy, Reason, ReviewKind, Run};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::audit::AuditRecord;
 use saga_store::{ReviewFilter, ReviewRow, rules};
 use std::collections::BTreeSet;
-
-/// The code of a review about a reported effect whose call is not in its run's journal.
-const UNKNOWN_CALL: &str = "unknown_call";
 
 /// How often such a review is tried while concurrent reports take its number.
 const MAX_TRIES: u32 = 5;
@@ -47,7 +44,7 @@ impl Operator {
         message: &str,
     ) -> ActionResult {
         let run = self.engine().inspect(effect.run).await?;
-        let message = FailureReport::internal(Class::Unknown, kind.name(), message);
+        let message = kind.code().report(Class::Unknown, message);
         let finding = Finding { call: effect.call, kind, message, pauses: false };
         let (_, opened) = self.review_finding(&run, &finding, |_| false, execution.proceed()?).await?;
         Ok(ActionOutcome::Done { at: opened.map_err(Stop::Final)? })
@@ -95,7 +92,7 @@ impl Operator {
              has failed over, and no recovery is open, run `saga recovery start`",
             self.id()
         );
-        let mut message = FailureReport::internal(Class::Unknown, UNKNOWN_CALL, message);
+        let mut message = Code::UnknownCall.report(Class::Unknown, message);
         message.reference = Some(cut(key));
         let is_same = |review: &ReviewRow| {
             review.last.code == message.code

@@ -11,6 +11,7 @@ use crate::{Operator, OperatorClient, Refusal};
 use saga_engine::ClientError;
 use saga_model::decide::directive::Directive;
 use saga_model::decide::effect_reports::missing_effect;
+use saga_model::exchange::Code;
 use saga_model::journal::{Discrepancy, End, PauseCause, Reason, Run, RunPhase, StepState, StepStatus};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::audit::AuditRecord;
@@ -110,7 +111,7 @@ impl Operator {
         for owner in std::iter::once(run).chain(related).collect::<Vec<RunId>>() {
             let open = ReviewFilter { run: Some(owner), reason: Some(Reason::Discrepancy), ..Default::default() };
             let rows = self.client.review_rows(open).await?;
-            let missing = rows.iter().find(|row| row.last.code.as_deref() == Some(Discrepancy::OnlyHere.name()));
+            let missing = rows.iter().find(|row| Code::of(&row.last) == Some(Code::OnlyHere));
             if missing.is_some() {
                 let location = if owner == run { String::new() } else { format!(" in run {owner}") };
                 return Ok(Some(format!(

@@ -12,6 +12,7 @@ use crate::{OperatorClient, is_sensitive};
 use saga_engine::ClientError;
 use saga_model::decide::left;
 use saga_model::definition::{Promise, StoredDefinition, Values};
+use saga_model::exchange::Code;
 use saga_model::journal::{Action, Discrepancy, Reason};
 use saga_model::recovery::Concern;
 use saga_model::run::CallNumber;
@@ -99,7 +100,7 @@ fn subject(review: &ReviewRow, action: Action) -> Option<&str> {
 /// Returns whether more may be at stake than the journal shows, so that no threshold applies.
 fn may_exceed_recorded_amounts(review: &ReviewRow, action: Action) -> bool {
     // The journal has a payout of 10, and the bank's statement has one of 10,000.
-    let is_disputed = review.last.code.as_deref() == Some(Discrepancy::AmountDiffers.name());
+    let is_disputed = Code::of(&review.last) == Some(Code::AmountDiffers);
     // A restore may have lost whole calls of the run, together with their amounts.
     let may_concern_lost_calls = confirms_lost_period(review, action) && subject(review, action).is_none();
     is_disputed || may_concern_lost_calls

@@ -1,6 +1,7 @@
 //! The wording of a recovery from lost commits.
 
 use crate::RecoveryView;
+use saga_model::exchange::Code;
 use saga_model::recovery::Concern;
 
 /// The consequences of starting a recovery.
@@ -29,17 +30,15 @@ pub struct ConcernText {
 
 /// Describes an error code, if it is one of a recovery.
 pub fn concern(code: &str) -> Option<ConcernText> {
-    let (problem, batch) = match Concern::ALL.into_iter().find(|concern| concern.code() == code)? {
-        Concern::Step => ("may have been sent in the lost period", None),
-        Concern::Stop => ("may have continued in the lost period", Some("retry")),
-        Concern::Path => ("may have taken another path in the lost period", Some("retry")),
-        Concern::Undo => ("may have been undone in the lost period", Some("retry")),
-        Concern::Missing => ("was probably undone in the lost period", Some("compensate")),
-        Concern::UndoKey => ("may repeat an undo of the lost period", Some("retry")),
-        Concern::Twice => ("may have repeated a request of the lost period", Some("retry")),
-        Concern::Claim => ("may repeat a once-only step of the lost period", Some("retry")),
+    let code = Code::named(code)?;
+    let batch = match Concern::ALL.into_iter().find(|concern| concern.code() == code)? {
+        Concern::Step => None,
+        Concern::Missing => Some("compensate"),
+        Concern::Stop | Concern::Path | Concern::Undo | Concern::UndoKey | Concern::Twice | Concern::Claim => {
+            Some("retry")
+        }
     };
-    Some(ConcernText { problem, batch })
+    Some(ConcernText { problem: code.problem(), batch })
 }
 
 /// Returns the command with the flag that selects the recovery's shard.
@@ -56,7 +55,7 @@ fn shell_word(text: &str) -> String {
 pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
     let (mut steps, saga, is_open) = (Vec::new(), recovery_command(recovery), recovery.finished.is_none());
     if is_open {
-        if recovery.reviews.contains_key(Concern::Claim.code()) {
+        if recovery.reviews.contains_key(Code::RestoredOnce.name()) {
             steps.push(format!(
                 "New runs stop before their once-only steps. If a saga cannot repeat a key of the lost period, let it \
                  continue: `{saga} recovery trust SAGA --reason TEXT`."

@@ -105,7 +105,7 @@ impl RecoveryView {
         {
             query.after = Some(last.review.sort_key());
             for concern in rows.iter().filter_map(|row| Concern::of(&row.review.last)) {
-                *self.reviews.entry(concern.code().to_owned()).or_default() += 1;
+                *self.reviews.entry(concern.code().name().to_owned()).or_default() += 1;
             }
         }
         Ok(())

@@ -114,7 +114,7 @@ pub(super) fn finish(context: &Context, runs: &Runs) -> bool {
         return false;
     }
     context.record().rollout = Rollout::Deployed;
-    context.record().excuse_until(context.now());
+    context.record().allow_delays_until(context.now());
     context.change();
     true
 }

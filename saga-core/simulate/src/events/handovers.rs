@@ -46,7 +46,7 @@ pub(crate) fn note_append(context: &Context, append: &Append) {
     );
     let mut record = context.record();
     record.handed_over.insert(append.run);
-    record.excuse_until(context.now().plus(LONGEST_HANDOVER));
+    record.allow_delays_until(context.now().plus(LONGEST_HANDOVER));
     // The test's signals have the new types, so one that arrives before `deploy` shows that the deploy has begun.
     let has_deploy_begun = record.rollout == Rollout::Before && !is_unreadable_for_all;
     if has_deploy_begun || record.rollout == Rollout::Overlap {

@@ -171,7 +171,7 @@ pub(super) async fn answer(context: &Context, run: &RunSnapshot, event: Event) -
         // No worker claims the run meanwhile, because only the driver triggers claims and it is blocked here.
         tokio::time::sleep(timer.since(context.now()) + Duration::from_secs(1)).await;
         let mut record = context.record();
-        record.excuse_until(context.now());
+        record.allow_delays_until(context.now());
         record.late_answers.push((run.id, run.length));
     }
     let reviews = context.open_reviews().await;

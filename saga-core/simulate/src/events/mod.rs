@@ -18,6 +18,7 @@ mod reviews;
 mod rewinds;
 pub(super) mod sweeps;
 
+use saga_model::exchange::Code;
 use super::choice::Choice;
 use super::choice::event::{Event, Kind};
 use super::context::Context;
@@ -25,7 +26,6 @@ use super::record::Topic;
 use super::reduction;
 use super::runs::Runs;
 use saga_engine::ClientError;
-use saga_model::decide::unreadable_signals::UNREADABLE_SIGNAL;
 use saga_model::run::RunId;
 use saga_store::Append;
 
@@ -94,7 +94,7 @@ pub(super) async fn when_idle(context: &Context, runs: &Runs) -> Vec<Choice> {
 /// Chooses a response to the first wait, review or pause that has none. Returns `false` if all have a response.
 pub(super) async fn respond(context: &Context, runs: &Runs) -> bool {
     let reviews = context.open_reviews().await;
-    if let Some(review) = reviews.iter().find(|review| review.last.code.as_deref() == Some(UNREADABLE_SIGNAL))
+    if let Some(review) = reviews.iter().find(|review| Code::of(&review.last) == Some(Code::UnreadableSignal))
         && context.record().handled.insert((review.run, Topic::Review(review.review)))
     {
         report_failure(context, "closing a review", messages::close_unreadable(context, review).await);

@@ -72,7 +72,7 @@ async fn resume(context: &Context, run: RunId) -> Result<bool, ClientError> {
     let is_accepted = context.person().resume_run(run, "simulated").await?.is_accepted();
     let mut record = context.record();
     record.pauses.retain(|pause| pause.run != run);
-    record.excuse_until(context.now());
+    record.allow_delays_until(context.now());
     Ok(is_accepted)
 }
 
@@ -94,7 +94,7 @@ pub(crate) async fn resume_saga_when_due(context: &Context) {
         return;
     };
     // Excuse the delay first, because a worker may claim a run as soon as the resume is stored.
-    context.record().excuse_until(now);
+    context.record().allow_delays_until(now);
     let answer = context.person().resume(&definition.saga, definition.version, "simulated").await;
     if !answer.as_ref().is_ok_and(|answer| answer.is_accepted()) {
         context.chooser.report_violation(format!("the paused saga cannot be resumed: {answer:?}"));

@@ -211,7 +211,7 @@ pub(crate) async fn start_late(context: &Context) -> bool {
     note_doubles(context).await;
     let Some(since) = context.backups().and_then(|mut backups| backups.unnoticed.take()) else { return false };
     kill_workers(context);
-    context.excuse_lost_worker();
+    context.allow_delays_of_lost_worker();
     context.clock.skip(TICK);
     if let Err(error) = recover_advanced_runs(context, since).await {
         context.chooser.report_violation(error.to_string());
@@ -236,7 +236,7 @@ async fn recover_advanced_runs(context: &Context, since: Timestamp) -> Result<()
 
 /// The fate of a commit by a worker that knows of no recovery.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Unnoticed {
+pub(crate) enum CommitFate {
     /// The commit is written, and the worker continues.
     Continues,
     /// The worker dies right after the commit.
@@ -246,7 +246,7 @@ pub(crate) enum Unnoticed {
 }
 
 /// Decides the fate of a commit after a restore, while no recovery is stored.
-pub(crate) async fn classify(context: &Context, writes: &[Operation]) -> Unnoticed {
+pub(crate) async fn fate_of_commit(context: &Context, writes: &[Operation]) -> CommitFate {
     match context.loss() {
         Some(loss) if loss.has_unaware_worker => choose_for_unaware_worker(context).await,
         _ => classify_before_late_recovery(context, writes).await,
@@ -255,43 +255,43 @@ pub(crate) async fn classify(context: &Context, writes: &[Operation]) -> Unnotic
 
 /// The recovery starts just before an unaware worker's first commit, and the worker continues for some seconds. A
 /// simulated worker reads the recovery only at its start, so [`start_late`] can store it afterwards.
-async fn choose_for_unaware_worker(context: &Context) -> Unnoticed {
+async fn choose_for_unaware_worker(context: &Context) -> CommitFate {
     let now = context.now();
     let until = context.backups().map_or(now, |mut backups| *backups.unread.get_or_insert(now));
     if now == until {
         context.clock.skip(TICK);
     } else if now > until.plus(PROPAGATION) {
         // A real worker would have read the recovery by now.
-        return Unnoticed::IsTooLate;
+        return CommitFate::IsTooLate;
     }
     let options = vec![Choice::Go, Choice::Event(Kind::ReadRecovery.event())];
     match context.choose(None, "a worker commits without having read the recovery".to_owned(), options).await {
-        Some(Choice::Go) => Unnoticed::Continues,
-        _ => Unnoticed::IsLast,
+        Some(Choice::Go) => CommitFate::Continues,
+        _ => CommitFate::IsLast,
     }
 }
 
 /// A late recovery starts before a run sends an effect or ends, so it has to prevent all harm.
-async fn classify_before_late_recovery(context: &Context, writes: &[Operation]) -> Unnoticed {
-    let [write] = writes else { return Unnoticed::IsTooLate };
-    let Some(Write::Append(append)) = write.as_write() else { return Unnoticed::IsTooLate };
-    let Some(definition) = context.definition(append.run).await else { return Unnoticed::IsTooLate };
-    append.entries.iter().map(|entry| classify_entry(definition, entry)).max().unwrap_or(Unnoticed::Continues)
+async fn classify_before_late_recovery(context: &Context, writes: &[Operation]) -> CommitFate {
+    let [write] = writes else { return CommitFate::IsTooLate };
+    let Some(Write::Append(append)) = write.as_write() else { return CommitFate::IsTooLate };
+    let Some(definition) = context.definition(append.run).await else { return CommitFate::IsTooLate };
+    append.entries.iter().map(|entry| classify_entry(definition, entry)).max().unwrap_or(CommitFate::Continues)
 }
 
-fn classify_entry(definition: &Definition, entry: &NewEntry) -> Unnoticed {
+fn classify_entry(definition: &Definition, entry: &NewEntry) -> CommitFate {
     let name = entry.step.as_deref().unwrap_or_default();
     match (entry.kind, definition.step(name)) {
         // The commit itself would end the run, or have an effect.
-        ("ended" | "held" | "began_again", _) => Unnoticed::IsTooLate,
-        (_, Some(step)) if step.is_transactional() => Unnoticed::IsTooLate,
+        ("ended" | "held" | "began_again", _) => CommitFate::IsTooLate,
+        (_, Some(step)) if step.is_transactional() => CommitFate::IsTooLate,
         // The run is suspended, and the recovery starts while it waits.
-        ("wait_started" | "wait_started_until", _) => Unnoticed::IsLast,
+        ("wait_started" | "wait_started_until", _) => CommitFate::IsLast,
         // No request with an effect follows from these.
-        ("wait_elapsed" | "signal_received" | "value_drawn" | "detached", _) => Unnoticed::Continues,
-        (_, Some(step)) if step.is_read_only() || definition.child(name).is_some() => Unnoticed::Continues,
+        ("wait_elapsed" | "signal_received" | "value_drawn" | "detached", _) => CommitFate::Continues,
+        (_, Some(step)) if step.is_read_only() || definition.child(name).is_some() => CommitFate::Continues,
         // A request may follow, such as that of a step whose intent this is. The worker dies before it sends it.
-        _ => Unnoticed::IsLast,
+        _ => CommitFate::IsLast,
     }
 }
 

@@ -1,5 +1,6 @@
 //! Review decisions. The simulated operator marks a step only with its true outcome, but tries all other decisions.
 
+use saga_model::exchange::Code;
 use super::{pauses, reports};
 use crate::choice::Choice;
 use crate::choice::event::Kind;
@@ -43,7 +44,7 @@ pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> O
     }
     let mut options: Vec<Choice> = [Choice::Nothing].into_iter().chain(events.into_iter().map(Choice::Event)).collect();
     // Always decide this non-blocking review in the search. Leaving it open would only double the later states.
-    if review.last.code.as_deref() == Some(Discrepancy::AmountDiffers.name()) {
+    if Code::of(&review.last) == Some(Code::AmountDiffers) {
         options.rotate_left(1);
         options.truncate(if context.chooser.is_searching() { 1 } else { options.len() });
     }
@@ -137,6 +138,6 @@ pub(super) async fn correct(
             approve(context, &review, answer).await?;
         }
     }
-    context.record().excuse_until(context.now());
+    context.record().allow_delays_until(context.now());
     pauses::resume_all(context, runs).await.map(drop)
 }

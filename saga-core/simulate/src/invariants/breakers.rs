@@ -1,10 +1,10 @@
 //! The invariants of circuit breakers and their maintenance windows.
 
+use saga_model::exchange::Code;
 use super::commit::{AfterCommit, TOLERANCE, latest};
 use crate::choice::event::Kind;
 use crate::context::Context;
 use crate::record::{Generation, Rollout};
-use saga_model::decide::breakers::BREAKER_OPEN;
 
 /// No attempt starts during a maintenance window of its breaker.
 pub(super) fn check_maintenance_window(&AfterCommit { context, run, commit, .. }: &AfterCommit<'_>) -> Option<String> {
@@ -19,7 +19,7 @@ pub(super) fn check_maintenance_window(&AfterCommit { context, run, commit, .. }
             && context.breaker_of(run, *call).is_some_and(|breaker| breaker.name == window.breaker)
     })?;
     // A worker that was cut off when the window began learns of it only after it has reconnected.
-    let known_since = latest(window.since, [context.record().excused_until]);
+    let known_since = latest(window.since, [context.record().delays_allowed_until]);
     if now.since(known_since) <= TOLERANCE {
         return None;
     }
@@ -29,7 +29,7 @@ pub(super) fn check_maintenance_window(&AfterCommit { context, run, commit, .. }
 /// An open breaker keeps probing its service until a call that waits at it gives up and opens a review.
 pub(super) fn check_probes(&AfterCommit { context, run, commit, .. }: &AfterCommit<'_>) -> Option<String> {
     let review = run.open_review()?;
-    let has_given_up = commit.has("review_opened") && review.last.code.as_deref() == Some(BREAKER_OPEN);
+    let has_given_up = commit.has("review_opened") && Code::of(&review.last) == Some(Code::BreakerOpen);
     if !has_given_up {
         return None;
     }
@@ -42,7 +42,7 @@ pub(super) fn check_probes(&AfterCommit { context, run, commit, .. }: &AfterComm
     let last_probe = record.breaker_attempts.get(breaker.name).copied();
     let window_end = record.downtime.filter(|downtime| downtime.kind == Kind::Maintenance).map(|window| window.until);
     let wait_start = run.breaker_wait(call).map(|wait| wait.at);
-    let silent_since = [last_probe, window_end, record.excused_until, wait_start].into_iter().flatten().max()?;
+    let silent_since = [last_probe, window_end, record.delays_allowed_until, wait_start].into_iter().flatten().max()?;
     let silence = context.now().since(silent_since);
     // The run that is chosen for a probe can be cancelled before it sends one, so allow for several intervals.
     if silence <= 3 * breaker.max_probe_interval() + TOLERANCE {

@@ -1,5 +1,6 @@
 //! The actions that a review offers.
 
+use saga_model::exchange::Code;
 use super::commit::Commit;
 use crate::context::Context;
 use saga_model::journal::{Decision, Entry, Review, Run};
@@ -12,7 +13,7 @@ pub(super) async fn check_changes_something(context: &Context, run: &Run, commit
     }
     // The review says that another run holds the exclusive key, and tells the operator to end that run first. A retry
     // does apply for the exclusive key again, although it fails while the holder is open.
-    if opened.last.code.as_deref() == Some("key_held") {
+    if Code::of(&opened.last) == Some(Code::KeyHeld) {
         return None;
     }
     let entries = context.entries(run.id, run.length.saturating_sub(commit.entries.len() as u64 + 1)).await;

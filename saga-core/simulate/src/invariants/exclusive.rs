@@ -12,7 +12,7 @@ use crate::record::Generation;
 use crate::runs::{RunSnapshot, Runs};
 use saga_engine::authoring::InputReader;
 use saga_model::contract::Idempotency;
-use saga_model::decide::{State, last_arrival};
+use saga_model::decide::State;
 use saga_model::exchange::catch_panic;
 use saga_model::run::{CallNumber, Timestamp};
 use std::fmt;
@@ -144,7 +144,7 @@ fn check_oldest_first(at: &AfterCommit<'_>, key: &Key) -> Option<String> {
 /// A lost worker, a pause or a deploy can keep an older run from applying for the key in time.
 fn may_have_been_delayed(context: &Context) -> bool {
     let record = context.record();
-    record.may_delay_runs() || record.excused_until.is_some()
+    record.may_delay_runs() || record.delays_allowed_until.is_some()
 }
 
 /// A run need not queue for a key that its previous turn or another run of its family has taken.
@@ -207,7 +207,7 @@ pub(super) fn waits_until(context: &Context, run: &RunSnapshot) -> Option<Timest
     if !has_keys {
         return None;
     }
-    last_arrival(run, context.declarations(run)?.definition)
+    run.last_late_arrival(context.declarations(run)?.definition)
 }
 
 /// Returns the other open runs with this key, except those that share it with `run`: its next turn, its ancestors and

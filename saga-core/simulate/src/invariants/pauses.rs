@@ -32,12 +32,12 @@ pub(super) fn check_paused_saga(&AfterCommit { context, run, commit, .. }: &Afte
     let record = context.record();
     let pause = record.saga_pause.as_ref().filter(|pause| pause.definition == run.row.definition)?;
     // A worker that was frozen when the pause started does not know about it.
-    if record.excused_until > Some(pause.since) && context.chooser.has_frozen_a_worker() {
+    if record.delays_allowed_until > Some(pause.since) && context.chooser.has_frozen_a_worker() {
         return None;
     }
     // A run is under way when its saga is paused. It continues until its next wait, so only a step that follows a wait
     // is a violation.
-    let idle_for = context.now().since(latest(pause.since, [commit.previous, record.excused_until]));
+    let idle_for = context.now().since(latest(pause.since, [commit.previous, record.delays_allowed_until]));
     let follows_a_wait = commit.was_ready_to_send(call) && idle_for > TOLERANCE;
     if follows_a_wait {
         return Some(format!("`{}` ({call}) is sent after a wait, although its saga is paused", step.step));
@@ -85,6 +85,6 @@ pub(super) fn note_settled(context: &Context, runs: &Runs) {
         pause.is_effective = true;
     }
     if record.pauses.len() < before {
-        record.excuse_until(context.now());
+        record.allow_delays_until(context.now());
     }
 }

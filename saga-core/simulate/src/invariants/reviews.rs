@@ -1,5 +1,6 @@
 //! Every discrepancy and every awaited answer has a review, and no such review is spurious.
 
+use saga_model::exchange::Code;
 use crate::context::Context;
 use crate::record::Rollout;
 use crate::runs::{RunSnapshot, Runs, signal_waits};
@@ -58,7 +59,7 @@ fn check_answer_is_awaited(run: &RunSnapshot, review: &ReviewRow) -> Option<Stri
 fn check_effect_is_missing(context: &Context, run: &RunSnapshot, review: &ReviewRow) -> Option<String> {
     let call = review.call?;
     let step = review.step.as_deref()?;
-    let says_missing = review.last.code.as_deref() == Some(Discrepancy::OnlyHere.name());
+    let says_missing = Code::of(&review.last) == Some(Code::OnlyHere);
     if !says_missing || !context.has_effect(run, call) {
         return None;
     }

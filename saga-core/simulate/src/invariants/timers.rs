@@ -17,7 +17,7 @@ pub(super) fn check_delay(&AfterCommit { context, run, commit, .. }: &AfterCommi
     if record.may_delay_runs() || may_have_queued {
         return None;
     }
-    let ready = latest(commit.previous?, [run.delayed_until, record.excused_until]);
+    let ready = latest(commit.previous?, [run.delayed_until, record.delays_allowed_until]);
     for &(kind, call) in &commit.entries {
         if let Some(call) = call
             && commit.was_ready_for(kind, call)

@@ -15,7 +15,7 @@ pub(super) fn check_review(context: &Context, runs: &Runs, run: &RunSnapshot) ->
     if is_allowed_by_test || is_conflict_of_correct_saga(context, runs, run) {
         return None;
     }
-    Some(format!("`{}` opens the review `{}`: {}", run.saga, violation.code(), run.open_review()?.last.message))
+    Some(format!("`{}` opens the review `{}`: {}", run.saga, violation.code().name(), run.open_review()?.last.message))
 }
 
 /// Whether the run has a `once` conflict that a correct saga can have too.

@@ -1,6 +1,6 @@
 //! Runs the engine's hooks on the thread of the user's code, so that their task-locals reach it.
 
-use saga_engine::authoring::FailureReport;
+use saga_model::exchange::Code;
 use saga_engine::authoring::step::AttemptEnd;
 use saga_engine::authoring::step_table::{ApplyHooks, AttemptFuture};
 use saga_engine::runtime::body::catch_async_panic;
@@ -18,7 +18,7 @@ pub(crate) async fn inside_hooks(hooks: Option<ApplyHooks>, attempt: AttemptFutu
     let (sender, mut panic) = oneshot::channel();
     let caught = async move {
         catch_async_panic(attempt).await.unwrap_or_else(|message| {
-            let report = FailureReport::internal(Class::Unknown, "panicked", message.clone());
+            let report = Code::Panicked.report(Class::Unknown, message.clone());
             let _ = sender.send(message);
             Ok(Outcome::Failed(report, None).into())
         })

@@ -2,7 +2,7 @@
 
 use crate::StoreError;
 use saga_model::contract::Class;
-use saga_model::exchange::{BLOB_STORE_FAILED, Basis, Failure};
+use saga_model::exchange::{Code, Basis, Failure};
 use serde::{Deserialize, Serialize};
 
 /// An error reading or writing a blob. Use it as a step's error, or wrap it in one with `#[failure(inner)]`.
@@ -53,7 +53,7 @@ impl Failure for BlobError {
     }
 
     fn code(&self) -> Option<&str> {
-        self.is_store_failure().then_some(BLOB_STORE_FAILED)
+        self.is_store_failure().then_some(Code::BlobStoreFailed.name())
     }
 
     fn __basis(&self) -> Basis {

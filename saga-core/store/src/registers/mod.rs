@@ -39,16 +39,6 @@ pub async fn read(registers: &dyn RegisterStore, name: &str) -> Result<Option<St
     }
 }
 
-/// Returns the text of a register, and its value. An absent or unreadable register has the default value.
-pub async fn read_json<T: DeserializeOwned + Default>(
-    registers: &dyn RegisterStore,
-    name: &str,
-) -> Result<(Option<String>, T), StoreError> {
-    let text = read(registers, name).await?;
-    let value = text.as_deref().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
-    Ok((text, value))
-}
-
 /// Returns the name and value of the register with a new store's ID. Insert it with the tables, so that every backup
 /// has it.
 pub fn new_store_id() -> (&'static str, String) {

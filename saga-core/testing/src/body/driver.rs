@@ -7,12 +7,12 @@ use super::target::Target;
 use crate::duration_text;
 use saga_engine::runtime::body::Body;
 use saga_model::contract::{Class, Keep, StepContract};
-use saga_model::decide::{AuthoredOutcome, 
-    self, AttemptStart, BodyState, Command, Item, JOURNAL_LIMIT, Next, Outcome, Permits, RetryDefaults, Situation,
-    to_perform,
+use saga_model::decide::{
+    self, AttemptStart, AuthoredOutcome, BodyState, Command, Item, JOURNAL_LIMIT, Next, Outcome, Permits,
+    RetryDefaults, Situation, to_perform,
 };
 use saga_model::definition::{Definition, PartVersions};
-use saga_model::exchange::{Author, FailureReport, PartStubs, RequestKind};
+use saga_model::exchange::{Author, Code, PartStubs, RequestKind};
 use saga_model::journal::{By, CallState, ChildReport, Entry, Look, Phase, Run, RunPhase, StepState, WaitKind};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -289,7 +289,7 @@ impl<'a> Driver<'a> {
             phase => match self.call_stub(run, start.call, phase)? {
                 (Reply::Step(_), delay) if delay > timeout => {
                     let message = format!("no answer within {timeout:?}");
-                    (Outcome::Failed(FailureReport::internal(Class::Unknown, "timed_out", message), None).into(), timeout)
+                    (Outcome::Failed(Code::TimedOut.report(Class::Unknown, message), None).into(), timeout)
                 }
                 (Reply::Step(outcome), delay) => (AuthoredOutcome { outcome, author: Author::Application }, delay),
                 (Reply::Child(_), _) => return Err("a step has the stub of a saga with the same name".to_owned()),
@@ -395,7 +395,7 @@ impl<'a> Driver<'a> {
                 self.record.lines.remove(index);
                 turn.lines.iter_mut().filter(|(_, later)| *later > index).for_each(|(_, later)| *later -= 1);
             }
-            let report = FailureReport::internal(Class::Transient, "not_sent", "another branch was first");
+            let report = Code::NotSent.report(Class::Transient, "another branch was first");
             self.end_attempt(turn, start, self.now, Outcome::Deferred(report, None, Duration::ZERO).into())?;
         }
         Ok(())

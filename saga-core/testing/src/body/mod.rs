@@ -23,7 +23,8 @@ use saga_engine::runtime::registry::definition_of;
 use saga_model::contract::{Defaults, Retry};
 use saga_model::decide::{Command, Outcome, RetryDefaults};
 use saga_model::definition::PartVersions;
-use saga_model::journal::{Cause, End, JOURNAL_LIMIT_CODE, Phase, Run};
+use saga_model::exchange::Code;
+use saga_model::journal::{Cause, End, Phase, Run};
 use saga_model::payload::Payload;
 use saga_model::run::Timestamp;
 use std::fmt;
@@ -325,7 +326,7 @@ fn run_turns<S: SagaType>(driver: &mut Driver<'_>, mut version: u32, mut inputs:
 fn outcome_of<S: SagaType>(driver: &mut Driver<'_>, run: &Run) -> OutcomeOf<S> {
     if let Some(review) = run.open_review() {
         let message = review.last.message.clone();
-        if review.last.code.as_deref() == Some(JOURNAL_LIMIT_CODE) {
+        if Code::of(&review.last) == Some(Code::JournalLimit) {
             return Err(format!("the body loops, or a step is retried, without end: {message}"));
         }
         return Ok(BodyOutcome::InReview(message));

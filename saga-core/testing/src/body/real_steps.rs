@@ -62,9 +62,9 @@ impl RealSteps {
         // The test's own thread may be inside another runtime, where blocking on this one would panic.
         match std::thread::scope(|scope| scope.spawn(execute).join()) {
             Ok(Ok(result)) => {
-let outcome = AuthoredOutcome { outcome: result.outcome, author: result.author };
-Ok((outcome, request.context.reporter.checkpoint()))
-}
+                let outcome = AuthoredOutcome { outcome: result.outcome, author: result.author };
+                Ok((outcome, request.context.reporter.checkpoint()))
+            }
             Ok(Err(failed)) => {
                 Err(format!("an attempt of `{name}` ({}) failed: {}", phase.name(), failed.report.message))
             }

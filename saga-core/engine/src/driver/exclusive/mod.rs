@@ -9,7 +9,7 @@ mod scan;
 mod sweep;
 mod uncontended;
 
-pub(crate) use self::sweep::sweep_keys;
+pub(crate) use self::sweep::sweep_exclusive_keys;
 
 use self::holders::{Hold, Holders, Member};
 use self::key::{Acquired, Applicant, ExclusiveKey};

@@ -10,7 +10,7 @@ use super::holders::{Hold, Holders, Member};
 use super::key::{Applicant, ExclusiveKey};
 use crate::authoring::{Exclusive, InputReader};
 use crate::runtime::concurrent::try_join_all;
-use crate::runtime::key_scans::KeyScan;
+use crate::runtime::key_scans::ExclusiveKeyScan;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use saga_model::exchange::catch_panic;
@@ -127,7 +127,7 @@ pub(super) async fn are_all_runs_registered(shared: &Shared, name: &'static str)
 }
 
 /// Makes the next scan start shortly before `time`.
-fn advance(scan: &mut KeyScan, time: Timestamp) {
+fn advance(scan: &mut ExclusiveKeyScan, time: Timestamp) {
     let from = time.minus(OVERLAP).max(Timestamp(0));
     while scan.seen.first().is_some_and(|(created, _)| *created < from) {
         scan.seen.pop_first();
@@ -139,7 +139,7 @@ fn advance(scan: &mut KeyScan, time: Timestamp) {
 async fn list_unseen(
     shared: &Shared,
     name: &'static str,
-    scan: &mut KeyScan,
+    scan: &mut ExclusiveKeyScan,
     now: Timestamp,
 ) -> Result<Vec<RunRow>, StoreError> {
     let mut rows = Vec::new();

@@ -24,7 +24,7 @@ const MAX_PAGES: usize = 10;
 type Register = (String, String);
 
 /// Sweeps the keys from the register `from` on, and returns the name at which the next sweep starts.
-pub(crate) async fn sweep_keys(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
+pub(crate) async fn sweep_exclusive_keys(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
     let Some(registers) = shared.store.registers() else { return Ok(None) };
     let mut from = from.map(str::to_owned);
     for _ in 0..MAX_PAGES {

@@ -2,7 +2,7 @@
 //! lost wakeups, and removes leftover registers.
 
 use super::scheduler::{Context, Spawner, Ticker, warn_if_failed};
-use crate::driver::{sweep_claims, sweep_keys};
+use crate::driver::{sweep_claims, sweep_exclusive_keys};
 use crate::key_forms::RegisterKind;
 use crate::runtime::shared::Shared;
 use crate::worker::absences::longest_absence;
@@ -86,7 +86,7 @@ async fn sweep_once(shared: &Shared, cursors: &mut Cursors, failures: &FailureRe
         }
     }
     // A worker without exclusive keys or limits sweeps them too, because a deploy may have removed the last one.
-    match sweep_keys(shared, cursors.exclusive_key.as_deref()).await {
+    match sweep_exclusive_keys(shared, cursors.exclusive_key.as_deref()).await {
         Ok(next) => cursors.exclusive_key = next,
         Err(error) => warn!(%error, "could not check the queues of `exclusive` keys"),
     }

@@ -1,9 +1,9 @@
 //! An injected fault explains each review that is open at the end. Any other review shows a bug in the saga's own code.
 
+use saga_model::exchange::Code;
 use super::end::End;
 use crate::context::Context;
 use crate::invariants::violations;
-use saga_engine::authoring::step_table::UNRECORDABLE;
 use saga_model::journal::{Phase, Reason};
 use saga_store::ReviewRow;
 
@@ -41,7 +41,7 @@ fn check_run(context: &Context, end: &End) -> Option<String> {
 fn check_recordable(end: &End) -> Option<String> {
     for (call, step) in end.run.steps() {
         if let Some(unknown) = &step.first_unknown
-            && unknown.code.as_deref() == Some(UNRECORDABLE)
+            && Code::of(unknown) == Some(Code::UnrecordableOutput)
         {
             return Some(format!("{} ({call}) can never complete: {}", step.step, unknown.message));
         }
@@ -51,7 +51,7 @@ fn check_recordable(end: &End) -> Option<String> {
 
 /// The body does not get stuck, whatever faults its steps have had.
 fn check_body_continues(review: &ReviewRow) -> Option<String> {
-    if review.last.code.as_deref() == Some("body_stuck") {
+    if Code::of(&review.last) == Some(Code::BodyStuck) {
         return Some(format!("a person is asked because `{}` cannot go on: {}", review.saga, review.last.message));
     }
     None
