@@ -4,7 +4,6 @@ use crate::encoding;
 use http::header::{DATE, RETRY_AFTER};
 use http::{HeaderMap, StatusCode};
 use saga_model::contract::Class;
-use saga_model::exchange::Code;
 use serde_json::Value;
 use std::time::{Duration, SystemTime};
 

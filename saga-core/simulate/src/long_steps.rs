@@ -1,6 +1,5 @@
 //! The faults of steps that declare `heartbeat` or `checkpoint`.
 
-use saga_model::exchange::Code;
 use super::choice::Choice;
 use super::context::Context;
 use super::invariants::base::End;
@@ -9,6 +8,7 @@ use saga_engine::authoring::AttemptCx;
 use saga_engine::authoring::reporter::Reporter;
 use saga_engine::authoring::step::AttemptEnd;
 use saga_model::decide::Outcome;
+use saga_model::exchange::Code;
 use saga_model::journal::{Entry, Phase};
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,6 +1,5 @@
 //! Runs one attempt of the user's own code, and compares its outcome with the world.
 
-use saga_model::exchange::Code;
 use super::context::Context;
 use super::network::http::attempt::HttpAttempt;
 use super::network::http::mocks::Traffic;
@@ -8,12 +7,13 @@ use super::network::link::Link;
 use super::network::real_io::{self, BlockingThreads};
 use super::network::{fake, handling};
 use super::world::World;
-use saga_engine::authoring::step_table::{AnyStep, AttemptInput, AttemptResult, };
+use saga_engine::authoring::step_table::{AnyStep, AttemptInput, AttemptResult};
 use saga_engine::authoring::{AttemptCx, CheckResult, DecodeError, FailureReport};
 use saga_engine::runtime::body::catch_async_panic;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, Idempotency, Reversibility, StepContract};
 use saga_model::decide::Outcome;
+use saga_model::exchange::Code;
 use saga_model::journal::Phase;
 use std::sync::Arc;
 

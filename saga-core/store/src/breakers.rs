@@ -1,9 +1,8 @@
 //! The registers of circuit breakers. Workers write a breaker's outage and queue, and operators its maintenance window.
 
-use saga_model::exchange::Code;
 use crate::operator_state::OperatorState;
 use crate::registers::Stored;
-use crate::registers::families::{BREAKER, BREAKER_QUEUE, };
+use crate::registers::families::{BREAKER, BREAKER_QUEUE, MAINTENANCE};
 use crate::{RegisterStore, Store, StoreError};
 use saga_model::definition::Values;
 use saga_model::outage::Outage;
@@ -48,7 +47,7 @@ impl StoredBreaker {
     /// Reads a breaker. An unreadable outage counts as none, because the next failures open the breaker again.
     pub async fn read(store: &dyn RegisterStore, name: &str, now: Timestamp) -> Result<StoredBreaker, StoreError> {
         let Stored { text, value: mut outage } = BREAKER.register(store, name).read().await?;
-        let maintenance = Code::Maintenance.name().register(store, name).read().await?.value;
+        let maintenance = MAINTENANCE.register(store, name).read().await?.value;
         if let Some(Maintenance { until, .. }) = &maintenance {
             Outage::maintain(&mut outage, *until, now);
         }
@@ -94,5 +93,5 @@ pub async fn with_registers(store: &dyn RegisterStore, prefix: &str) -> Result<V
 
 /// Returns whether a register belongs to a breaker.
 pub fn is_register(name: &str) -> bool {
-    [BREAKER, BREAKER_QUEUE, Code::Maintenance.name()].iter().any(|family| name.starts_with(family.prefix))
+    [BREAKER, BREAKER_QUEUE, MAINTENANCE].iter().any(|family| name.starts_with(family.prefix))
 }

@@ -1,6 +1,5 @@
 //! Typed state of operator actions, stored as JSON in registers.
 
-use saga_model::exchange::Code;
 use crate::error::{Refused, StoreError};
 use crate::registers::families::OPERATOR_STATE;
 use crate::{Store, limits, registers};
@@ -156,7 +155,7 @@ mod tests {
 
     #[test]
     fn workers_read_the_registers_that_operator_actions_write() {
-        assert_eq!(register_name::<Maintenance>(""), Code::Maintenance.name().prefix);
+        assert_eq!(register_name::<Maintenance>(""), families::MAINTENANCE.prefix);
         assert_eq!(register_name::<LimitSetting>(""), families::LIMIT_SETTING.prefix);
         assert_eq!(register_name::<KnownServer>(known_server::ID), families::KNOWN_SERVER.prefix);
         assert_eq!(register_name::<Recovery>(recovery::ID), families::RECOVERY.prefix);

@@ -236,7 +236,7 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
         let (locked, row) = match self.locked.await {
             Ok(locked) => locked,
             // An attempt that sent `COMMIT` and then lost its connection has left the engine without a doubt.
-            Err(report) if Code::of(report) == Some(Code::TransactionEnded) => {
+            Err(report) if Code::of(&report) == Some(Code::TransactionEnded) => {
                 return Err(failure(FailureReport { class: Class::Unknown, ..report }));
             }
             Err(report) => return Err(failure(report)),

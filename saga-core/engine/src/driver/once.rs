@@ -11,7 +11,6 @@ use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use saga_model::contract::Class;
 use saga_model::decide::once::{self, ClaimRecord, HolderRun, Update};
-use saga_model::exchange::FailureReport;
 use saga_model::journal::{Discrepancy, Entry, Reason};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::registers::families::ONCE_CLAIM;

@@ -359,7 +359,7 @@ impl Builder<'_> {
         run: Option<&Run>,
     ) -> Verdict {
         let concern = Concern::of(&review.last).filter(|concern| *concern != Concern::Step);
-        if let Some(code) = concern.filter(|_| self.skips_concerns).map(Concern::code) {
+        if let Some(code) = concern.filter(|_| self.skips_concerns).map(|concern| concern.code().name()) {
             return skip(format!(
                 "a retry would dismiss its review about lost commits: select it by the code `{code}`"
             ));

@@ -12,7 +12,7 @@ use saga_engine::ClientError;
 use saga_model::decide::directive::Directive;
 use saga_model::decide::effect_reports::missing_effect;
 use saga_model::exchange::Code;
-use saga_model::journal::{Discrepancy, End, PauseCause, Reason, Run, RunPhase, StepState, StepStatus};
+use saga_model::journal::{End, PauseCause, Reason, Run, RunPhase, StepState, StepStatus};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::audit::AuditRecord;
 use saga_store::{Change, InboxPost, Refused, ReviewFilter};

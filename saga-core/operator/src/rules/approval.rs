@@ -13,7 +13,7 @@ use saga_engine::ClientError;
 use saga_model::decide::left;
 use saga_model::definition::{Promise, StoredDefinition, Values};
 use saga_model::exchange::Code;
-use saga_model::journal::{Action, Discrepancy, Reason};
+use saga_model::journal::{Action, Reason};
 use saga_model::recovery::Concern;
 use saga_model::run::CallNumber;
 use saga_store::{ListedReview, ReviewRow};

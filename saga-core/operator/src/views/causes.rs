@@ -67,7 +67,7 @@ impl FailureCause {
     /// Returns whether runs have been retrying for a minute or longer, which a health check reports. A maintenance
     /// window does not count: if its service stays down, the probes fail with a code of their own.
     pub fn is_lasting(&self, now: Timestamp) -> bool {
-        let is_planned = self.breaker.is_some() && Code::of(self) == Some(Code::Maintenance);
+        let is_planned = self.breaker.is_some() && self.code.as_deref() == Some(Code::Maintenance.name());
         !is_planned && self.review.is_none() && now.since(self.since) >= LASTING
     }
 

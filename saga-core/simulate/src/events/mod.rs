@@ -18,7 +18,6 @@ mod reviews;
 mod rewinds;
 pub(super) mod sweeps;
 
-use saga_model::exchange::Code;
 use super::choice::Choice;
 use super::choice::event::{Event, Kind};
 use super::context::Context;
@@ -26,6 +25,7 @@ use super::record::Topic;
 use super::reduction;
 use super::runs::Runs;
 use saga_engine::ClientError;
+use saga_model::exchange::Code;
 use saga_model::run::RunId;
 use saga_store::Append;
 

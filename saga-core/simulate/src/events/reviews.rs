@@ -1,6 +1,5 @@
 //! Review decisions. The simulated operator marks a step only with its true outcome, but tries all other decisions.
 
-use saga_model::exchange::Code;
 use super::{pauses, reports};
 use crate::choice::Choice;
 use crate::choice::event::Kind;
@@ -9,7 +8,8 @@ use crate::invariants::{approvals, violations};
 use crate::record::Topic;
 use crate::runs::{RunSnapshot, Runs};
 use saga_engine::ClientError;
-use saga_model::journal::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason};
+use saga_model::exchange::Code;
+use saga_model::journal::{Action, Decision, QUARANTINE_REVIEW, Reason};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
 use saga_operator::Answer;

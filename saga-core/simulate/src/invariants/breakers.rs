@@ -1,10 +1,10 @@
 //! The invariants of circuit breakers and their maintenance windows.
 
-use saga_model::exchange::Code;
 use super::commit::{AfterCommit, TOLERANCE, latest};
 use crate::choice::event::Kind;
 use crate::context::Context;
 use crate::record::{Generation, Rollout};
+use saga_model::exchange::Code;
 
 /// No attempt starts during a maintenance window of its breaker.
 pub(super) fn check_maintenance_window(&AfterCommit { context, run, commit, .. }: &AfterCommit<'_>) -> Option<String> {

@@ -1,8 +1,8 @@
 //! The actions that a review offers.
 
-use saga_model::exchange::Code;
 use super::commit::Commit;
 use crate::context::Context;
+use saga_model::exchange::Code;
 use saga_model::journal::{Decision, Entry, Review, Run};
 
 /// A decision does more than open the same review again.

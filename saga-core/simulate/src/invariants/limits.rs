@@ -72,7 +72,8 @@ pub(super) fn check_delay(&AfterCommit { context, run, commit, .. }: &AfterCommi
     }
     let now = context.now();
     let free_since = attempts_under(&record, &keyed).map(|other| used_capacity_until(other, now)).max();
-    let other_waits = [run.delayed_until, record.delays_allowed_until, free_since, exclusive::waits_until(context, run)];
+    let other_waits =
+        [run.delayed_until, record.delays_allowed_until, free_since, exclusive::waits_until(context, run)];
     let waited = now.since(latest(commit.previous?, other_waits));
     if waited <= TOLERANCE {
         return None;

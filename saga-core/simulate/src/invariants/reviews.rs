@@ -1,10 +1,10 @@
 //! Every discrepancy and every awaited answer has a review, and no such review is spurious.
 
-use saga_model::exchange::Code;
 use crate::context::Context;
 use crate::record::Rollout;
 use crate::runs::{RunSnapshot, Runs, signal_waits};
-use saga_model::journal::{Discrepancy, Reason, WaitName};
+use saga_model::exchange::Code;
+use saga_model::journal::{Reason, WaitName};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{Page, ReviewRow};
 

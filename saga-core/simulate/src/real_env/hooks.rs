@@ -1,11 +1,11 @@
 //! Runs the engine's hooks on the thread of the user's code, so that their task-locals reach it.
 
-use saga_model::exchange::Code;
 use saga_engine::authoring::step::AttemptEnd;
 use saga_engine::authoring::step_table::{ApplyHooks, AttemptFuture};
 use saga_engine::runtime::body::catch_async_panic;
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
+use saga_model::exchange::Code;
 use std::panic::resume_unwind;
 use std::time::Duration;
 use tokio::sync::oneshot;

@@ -2,7 +2,7 @@
 
 use crate::StoreError;
 use saga_model::contract::Class;
-use saga_model::exchange::{Code, Basis, Failure};
+use saga_model::exchange::{Basis, Code, Failure};
 use serde::{Deserialize, Serialize};
 
 /// An error reading or writing a blob. Use it as a step's error, or wrap it in one with `#[failure(inner)]`.

@@ -2,7 +2,6 @@
 //!
 //! The names and formats are stored, and workers of two releases share them during a deploy, so none may change.
 
-use saga_model::exchange::Code;
 use super::typed::{Family, Format, IfUnreadable};
 use saga_model::decide::once;
 
@@ -151,7 +150,7 @@ pub const LIMIT_SETTING: Family = family("operator-state limit ", Format::JsonIn
 /// `operator-state breaker BREAKER`: the latest maintenance window of a circuit breaker.
 ///
 /// It stays after the window's end, until an operator sets the next one.
-pub const Code::Maintenance.name(): Family = family("operator-state breaker ", Format::JsonInFieldOrder, IfUnreadable::Default);
+pub const MAINTENANCE: Family = family("operator-state breaker ", Format::JsonInFieldOrder, IfUnreadable::Default);
 
 /// The latest recovery after a restore.
 ///
@@ -188,7 +187,7 @@ pub const ALL: &[Family] = &[
     OPERATOR_STATE,
     KEY_POLICY,
     LIMIT_SETTING,
-    Code::Maintenance.name(),
+    MAINTENANCE,
     RECOVERY,
     KNOWN_SERVER,
 ];

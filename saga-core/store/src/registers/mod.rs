@@ -10,7 +10,6 @@ pub use typed::{Family, Format, IfUnreadable, Listed, Register, Stored, Unreadab
 
 use super::{Capability, Store, StoreError, StoreFuture, limits};
 use saga_model::run::RunId;
-use serde::de::DeserializeOwned;
 use uuid::Uuid;
 
 const STORE_ID: &str = families::STORE_ID.prefix;

@@ -1,9 +1,9 @@
 //! An injected fault explains each review that is open at the end. Any other review shows a bug in the saga's own code.
 
-use saga_model::exchange::Code;
 use super::end::End;
 use crate::context::Context;
 use crate::invariants::violations;
+use saga_model::exchange::Code;
 use saga_model::journal::{Phase, Reason};
 use saga_store::ReviewRow;
 

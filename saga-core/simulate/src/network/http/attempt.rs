@@ -15,7 +15,7 @@ use saga_http::intercept::{self, Interceptor, Outgoing};
 use saga_http::transport::{Reply, ReplyFuture, Transport, TransportError};
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
-use saga_model::exchange::{Code, Failure, };
+use saga_model::exchange::{Code, Failure};
 use saga_model::journal::Phase;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -54,7 +54,9 @@ impl Interceptor for HttpAttempt {
         let request = exchange.describe();
         let mistake = if exchange.outgoing.has_effect { self.compare_write(&exchange) } else { None };
         self.report(Some(mistake.unwrap_or_else(|| match failure.code() {
-            Some(Code::KeyMismatch.name()) => format!("{subject} sends {request} with {}", effects::UNSENT_KEY),
+            Some(code) if code == Code::KeyMismatch.name() => {
+                format!("{subject} sends {request} with {}", effects::UNSENT_KEY)
+            }
             _ => format!("{subject} fails: {failure}"),
         })));
     }
