@@ -8,12 +8,11 @@
 //! An unwind or a review affects the whole run, so neither starts while an attempt is in flight. In a saga with races,
 //! the body also gets a turn before the steps and before their retries: see `races`.
 
-use super::open_step::open_step;
-use super::{
-    Blocker, BodyState, LimitedCall, Next, PendingRequests, Situation, children, declarations, new_calls, permits,
-    races, requests, unwind, waits,
-};
 use crate::contract::Class;
+use crate::decide::calls::{children, declarations, new_calls, races, requests, waits};
+use crate::decide::inputs::permits;
+use crate::decide::steps::open_step::open_step;
+use crate::decide::{Blocker, BodyState, LimitedCall, Next, PendingRequests, Situation, unwind};
 use crate::exchange::Code;
 use crate::journal::{Cause, Entry, Reason, StepState, Violation};
 use crate::payload::Payload;

@@ -5,8 +5,8 @@
 //! - A fan-out raises the limit in proportion to its items, and is checked as a whole before its first call.
 //! - Each `retry` of the review adds the same room again.
 
-use super::{BodyState, Situation};
 use crate::contract::Class;
+use crate::decide::{BodyState, Situation};
 use crate::exchange::{Code, FailureReport, FanOuts};
 use crate::journal::{Run, StepState};
 use crate::run::CallNumber;

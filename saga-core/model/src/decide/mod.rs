@@ -5,88 +5,83 @@
 //!
 //! The engine's driver, the task that executes one run, calls [`next`] in a loop. It acts on each result, and applies
 //! the entries that it writes to the run's state. [`outcome`] turns the result of an attempt into entries.
+//!
+//! Read [`next`] first. It proposes a decision, and takes it through the gates. The rules are in these modules, each of
+//! which uses only those below it:
+//!
+//! | module | decides |
+//! | --- | --- |
+//! | `gates` | what must happen before any decision may take effect |
+//! | `forward`, `unwind` | which call a run attends to next, and when the run ends |
+//! | `steps` | whether an open step is retried, checked, undone, failed or reviewed |
+//! | `recovery` | what a run must rule out after its store has lost commits |
+//! | `calls` | how the body's requests are replayed or started, and when a wait or a child ends |
+//! | `inbox` | when a cancel, a pause, a report or an operator's decision takes effect |
+//! | `reviews` | what a review shows, and which actions it offers |
+//! | `undo` | when an undo is sent, retried or reviewed |
+//! | `attempts` | what an attempt waits for, and how its end is recorded |
+//! | `values` | whether this worker can use the values that other code has stored |
+//! | `inputs` | nothing: it has the types of a [`Situation`]'s parts |
+//!
+//! A few terms occur everywhere:
+//!
+//! - A *call* is one request of the body, such as a step or a wait. Calls are numbered from 0.
+//! - An *attempt* is one execution of a step, of its *check* (which looks the effect up) or of its *undo*.
+//! - A step is *in doubt* if one of its requests may have taken effect, as after a timeout. Its *quiet time* is the
+//!   time until which such a request can still arrive.
+//! - A run *unwinds* when it gives up and undoes its effects. It cannot do so after its *pivot*, the first irreversible
+//!   step that may have taken effect.
+//! - A *held* child has completed, but stays open until its parent either *releases* it or *recalls* it to be undone.
+//! - A *key* is an idempotency key, and a *claim* is that of a `once` step. Other keys are always named in full.
 
-mod actions;
-mod answers;
 mod attempts;
-mod blob_store;
-pub mod breakers;
-mod changed_types;
-mod children;
-mod command;
-mod deadline;
-mod declarations;
-pub mod directive;
-mod early_undo;
-pub mod effect_reports;
-mod failures;
+mod calls;
 mod forward;
 mod gates;
-pub mod handover;
-mod identities;
 mod inbox;
-mod interruptions;
+mod inputs;
 mod journal_limit;
-mod key_expiry;
-mod late_items;
-mod lost_inputs;
-mod new_calls;
-pub mod once;
-mod open_step;
-mod outcome;
-mod pauses;
-mod pending;
-mod permits;
 mod preview;
-mod races;
 mod recovery;
-mod reports;
-mod requested_review;
-mod requests;
-mod resend;
-mod retries;
-mod retry_now;
-mod review_decisions;
 mod reviews;
-pub mod rewind;
 mod situation;
-mod step_types;
+mod steps;
 mod summary;
-mod takeover;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests;
 mod undo;
-mod unknown_outcome;
-mod unread_values;
-pub mod unreadable_signals;
 mod unwind;
-mod waits;
+mod values;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod walk;
 
-pub use actions::{actions_aside, legal_actions};
-pub use attempts::{AttemptStart, CRASH_LIMIT, to_perform};
-pub use children::{child_effects, recaller};
-pub use command::{ChildEffect, Command, Item};
-pub use interruptions::{Interruption, can_resume, outcome_at_stop};
-pub use journal_limit::{JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, journal_limit};
-pub use key_expiry::{is_key_expired, undeclared_key_age};
-pub use late_items::{LateItem, survive_late_item};
-pub use outcome::{AuthoredOutcome, Outcome, outcome};
-pub use pending::PendingRequests;
-pub use permits::{Blocker, LimitedCall, Permits};
-pub use preview::{Plan, Planned, preview};
-pub use reports::ChildReports;
-pub use requested_review::retrying_calls;
-pub use requests::{check_open_call, recorded_answer};
-pub use retries::RetryDefaults;
-pub use review_decisions::left;
-pub use step_types::{ConversionCache, EnteredValues, StepReader, StepTypes, unread_call};
-pub use summary::{RunSummary, State};
+pub use attempts::interruptions::{Interruption, can_resume, outcome_at_stop};
+pub use attempts::key_expiry::{is_key_expired, undeclared_key_age};
+pub use attempts::outcome::{AuthoredOutcome, Outcome, outcome};
+pub use attempts::start::{AttemptStart, CRASH_LIMIT, to_perform};
 #[doc(hidden)]
-pub use takeover::EARLY_TAKEOVERS;
-pub use unread_values::{AFTER_UNDO_CANNOT_START, cause_of_undone_end, unread_answer, unread_input};
+pub use attempts::takeover::EARLY_TAKEOVERS;
+pub use attempts::{breakers, once};
+pub use calls::children::{child_effects, recaller};
+pub use calls::requests::{check_open_call, recorded_answer};
+pub use inbox::late_items::{LateItem, survive_late_item};
+pub use inbox::requested_review::retrying_calls;
+pub use inbox::review_decisions::left;
+pub use inbox::{effect_reports, rewind};
+pub use inputs::command::{ChildEffect, Command, Item};
+pub use inputs::directive;
+pub use inputs::pending::PendingRequests;
+pub use inputs::permits::{Blocker, LimitedCall, Permits};
+pub use inputs::reports::ChildReports;
+pub use inputs::retries::RetryDefaults;
+pub use journal_limit::{JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, journal_limit};
+pub use preview::{Plan, Planned, preview};
+pub use reviews::actions::{actions_aside, legal_actions};
+pub use summary::{RunSummary, State};
+pub use values::step_types::{ConversionCache, EnteredValues, StepReader, StepTypes, unread_call};
+pub use values::unread_values::{AFTER_UNDO_CANNOT_START, cause_of_undone_end, unread_answer, unread_input};
+pub use values::{handover, unreadable_signals};
 
 use crate::contract::Keep;
 use crate::definition::Definition;
@@ -95,10 +90,13 @@ use crate::journal::{Entry, Run, RunPhase};
 use crate::payload::Payload;
 use crate::recovery::Recovery;
 use crate::run::{CallNumber, Timestamp};
-use attempts::start;
+use attempts::start::start;
+use attempts::takeover;
+use calls::deadline;
 use gates::Proposal;
-use handover::Unreadable;
+use inbox::{pauses, requested_review, retry_now};
 use uuid::Uuid;
+use values::handover::Unreadable;
 
 /// Decides what the run does next.
 pub fn next(at: &Situation<'_>) -> Next {

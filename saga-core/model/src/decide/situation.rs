@@ -1,7 +1,8 @@
 //! The questions that many rules ask of a [`Situation`].
 
-use super::{Command, Next, Situation, answers};
 use crate::contract::StepContract;
+use crate::decide::inbox::answers;
+use crate::decide::{Command, Next, Situation};
 use crate::definition::Definition;
 use crate::journal::{Cause, Phase, RunPhase, StepState};
 use crate::run::{CallNumber, Timestamp};

@@ -212,7 +212,7 @@ impl RunSummary {
             return;
         }
         let used = run.counted_length();
-        let limit = super::journal_limit(run, &super::BodyState::Unknown);
+        let limit = crate::decide::journal_limit(run, &crate::decide::BodyState::Unknown);
         // A fan-out raises the limit, but only the body shows that. A journal above this limit therefore says nothing.
         if (limit / 4..=limit).contains(&used)
             && let Some(why) = &mut self.why

@@ -405,7 +405,7 @@ fn a_reported_failure_of_the_repeat_does_not_cover_a_dead_workers_request() {
 fn an_early_undo_of_an_earlier_release_opens_a_review() {
     let (_, definition) = world();
     for (code, message, opens_review) in [
-        ("not_settled", early_undo::MESSAGE, true),
+        ("not_settled", undo::early_undo::MESSAGE, true),
         ("not_settled", "the payment has not settled", false),
         ("http_503", "the service is unavailable", false),
     ] {

@@ -3,10 +3,11 @@
 //! It handles one step at a time: first the open steps, and then the completed ones in reverse order of completion.
 //! A step in doubt is resolved before any earlier step is undone. The run ends when no step is left.
 
-use super::undo::undo;
-use super::unknown_outcome::{fail, resolve_doubt};
-use super::{Next, Situation, children};
 use crate::contract::{Class, Reversibility, StepContract};
+use crate::decide::calls::children;
+use crate::decide::steps::unknown_outcome::{fail, resolve_doubt};
+use crate::decide::undo::undo;
+use crate::decide::{Next, Situation};
 use crate::exchange::Code;
 use crate::journal::{Cause, End, Entry, Reason, StepState, StepStatus};
 use crate::run::CallNumber;

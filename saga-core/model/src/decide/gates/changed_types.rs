@@ -4,8 +4,8 @@
 //! decisions compare their own values with this record: see `decide::changed_types`.
 
 use super::role::Role;
-use crate::decide::changed_types::conversion;
-use crate::decide::step_types::CallValues;
+use crate::decide::values::changed_types::conversion;
+use crate::decide::values::step_types::CallValues;
 use crate::decide::{Next, Situation};
 use crate::journal::{Entry, Phase};
 

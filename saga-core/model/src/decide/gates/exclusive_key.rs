@@ -4,7 +4,8 @@
 
 use super::role::Role;
 use crate::contract::Class;
-use crate::decide::{Blocker, Next, Situation, permits};
+use crate::decide::inputs::permits;
+use crate::decide::{Blocker, Next, Situation};
 use crate::exchange::Code;
 use crate::journal::{Reason, RunPhase};
 use crate::run::RunId;

@@ -15,7 +15,7 @@ mod recovery;
 mod role;
 mod unread_values;
 
-use super::{Next, Situation};
+use crate::decide::{Next, Situation};
 
 /// A decision that has yet to pass the gates.
 pub(super) enum Proposal {

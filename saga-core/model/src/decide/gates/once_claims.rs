@@ -4,7 +4,8 @@
 //! run finds no register. The driver does that when it gets [`Blocker::Claims`], and then decides again.
 
 use super::role::Role;
-use crate::decide::{Blocker, Next, Situation, once};
+use crate::decide::attempts::once;
+use crate::decide::{Blocker, Next, Situation};
 use crate::run::CallNumber;
 
 /// The most claims in one [`Blocker::Claims`]. The driver does not poll its attempts while it handles them.

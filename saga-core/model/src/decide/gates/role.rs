@@ -1,6 +1,6 @@
 //! What writing a journal entry does, as far as the gates are concerned.
 
-use crate::decide::step_types::CallValues;
+use crate::decide::values::step_types::CallValues;
 use crate::journal::{Cause, Decision, End, Entry, Phase};
 use crate::payload::Payload;
 use crate::run::CallNumber;

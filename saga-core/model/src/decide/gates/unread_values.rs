@@ -1,12 +1,12 @@
 //! The user's code gets no value that it cannot read in full.
 //!
 //! For example, a deploy adds a discount to an order. An old worker would ignore the field, and charge the full price.
-//! It therefore [leaves the run](crate::decide::handover) to another worker.
+//! It therefore [leaves the run](crate::decide::values::handover) to another worker.
 
 use super::role::Role;
-use crate::decide::handover::{Source, Unreadable};
-use crate::decide::step_types::is_own_result;
-use crate::decide::unread_values::{unread_answer, unread_by_after_undo, unread_input, unread_signal};
+use crate::decide::values::handover::{Source, Unreadable};
+use crate::decide::values::step_types::is_own_result;
+use crate::decide::values::unread_values::{unread_answer, unread_by_after_undo, unread_input, unread_signal};
 use crate::decide::{Blocker, BodyState, Next, Situation};
 use crate::exchange::Answer;
 use crate::journal::{Entry, HandoverEvent};

@@ -5,12 +5,13 @@
 //! reconciled the missing runs and finished the store's recovery.
 
 use super::{Precondition, reviews};
-use crate::decide::{Situation, lost_inputs};
+use crate::decide::Situation;
+use crate::decide::inputs::lost_inputs;
 use crate::recovery::{Concern, LostPeriod};
 use crate::run::CallNumber;
 
 /// Opens a review before a new call of a `once` step, unless a person has just allowed that call.
-pub(in crate::decide) fn before_new_call(at: &Situation<'_>, step: &str) -> Precondition {
+pub(crate) fn before_new_call(at: &Situation<'_>, step: &str) -> Precondition {
     if at.run.trusts_claim(at.run.calls.len()) {
         return Ok(());
     }
@@ -18,7 +19,7 @@ pub(in crate::decide) fn before_new_call(at: &Situation<'_>, step: &str) -> Prec
 }
 
 /// Opens a review before a `once` step is first sent after the restore. Its claim may be older than the loss.
-pub(in crate::decide) fn before_attempt(at: &Situation<'_>, call: CallNumber) -> Precondition {
+pub(crate) fn before_attempt(at: &Situation<'_>, call: CallNumber) -> Precondition {
     let Some(step) = at.run.step(call) else { return Ok(()) };
     let is_dismissed = at.run.active_recovery().is_some_and(|state| state.has_dismissed(Concern::Claim));
     if !at.run.is_only_doubted(call) || is_dismissed {

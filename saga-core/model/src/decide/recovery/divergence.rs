@@ -5,7 +5,9 @@
 //! saga's definition. A rule here passes if there are none, or if a person has dismissed the concern.
 
 use super::{Precondition, paths, reviews, signals};
-use crate::decide::{Situation, children, lost_inputs};
+use crate::decide::Situation;
+use crate::decide::calls::children;
+use crate::decide::inputs::lost_inputs;
 use crate::definition::Definition;
 use crate::journal::{CatchUp, StepState, WaitKind};
 use crate::payload::Payload;
@@ -13,22 +15,22 @@ use crate::recovery::Concern;
 use crate::run::CallNumber;
 
 /// The body has got results since its last call. Other results could have led it to other effects.
-pub(in crate::decide) fn require_same_path(at: &Situation<'_>, state: &CatchUp) -> Precondition {
+pub(crate) fn require_same_path(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     reviews::about_nodes(at, state, Concern::Path, paths::on_other_paths(at, state))
 }
 
 /// The body has passed an `if` without entering it, for example. With other values, it could have had an effect there.
-pub(in crate::decide) fn require_nothing_skipped(at: &Situation<'_>, state: &CatchUp) -> Precondition {
+pub(crate) fn require_nothing_skipped(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     reviews::about_nodes(at, state, Concern::Path, paths::skipped(at, state))
 }
 
 /// The run gives up some of its next calls, which the lost execution may have made.
-pub(in crate::decide) fn require_nothing_ahead(at: &Situation<'_>, state: &CatchUp) -> Precondition {
+pub(crate) fn require_nothing_ahead(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     reviews::about_nodes(at, state, Concern::Path, paths::ahead(at, state))
 }
 
 /// The run gives up a step in doubt. In the lost execution, that step may have succeeded and led to more effects.
-pub(in crate::decide) fn require_same_failure(
+pub(crate) fn require_same_failure(
     at: &Situation<'_>,
     state: &CatchUp,
     call: CallNumber,
@@ -39,7 +41,7 @@ pub(in crate::decide) fn require_same_failure(
 
 /// The run starts another one, of `saga`. The new run recovers by itself, but assumes that its lost execution had the
 /// same inputs and started no earlier. Passes if `saga` is `None`, because the call is a plain step.
-pub(in crate::decide) fn require_same_inputs(
+pub(crate) fn require_same_inputs(
     at: &Situation<'_>,
     state: &CatchUp,
     saga: Option<&Definition>,
@@ -55,7 +57,7 @@ pub(in crate::decide) fn require_same_inputs(
 }
 
 /// The run is about to wait. If an effect follows that wait, its call will check the path. Otherwise nothing would.
-pub(in crate::decide) fn before_wait(at: &Situation<'_>, state: &CatchUp) -> Precondition {
+pub(crate) fn before_wait(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     let has_open_wait = at.run.open_waits().next().is_some();
     if has_open_wait && !paths::waits_before_an_effect(at) {
         return require_nothing_skipped(at, state);
@@ -79,7 +81,7 @@ pub(super) fn require_same_wait(at: &Situation<'_>, state: &CatchUp) -> Precondi
 }
 
 /// A timer has expired. If the run waits for a signal, that may have arrived in time, and been lost.
-pub(in crate::decide) fn before_timeout(at: &Situation<'_>, state: &CatchUp) -> Precondition {
+pub(crate) fn before_timeout(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     let waits_for_signal = at.run.open_waits().any(|(_, wait)| matches!(wait.kind, WaitKind::Signal { .. }));
     if !waits_for_signal {
         return Ok(());
@@ -88,7 +90,7 @@ pub(in crate::decide) fn before_timeout(at: &Situation<'_>, state: &CatchUp) -> 
 }
 
 /// A timeout, the deadline or a cancel would stop the run, but the lost execution may have gone further in time.
-pub(in crate::decide) fn before_stop(at: &Situation<'_>, state: &CatchUp) -> Precondition {
+pub(crate) fn before_stop(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     if signals::outlast_the_loss(at, state) && !at.definition.has_branches() {
         return require_same_wait(at, state);
     }

@@ -30,8 +30,9 @@ pub(super) use repeats::needs_lookup;
 pub(super) use signals::resume;
 
 use self::signals::Branches;
-use super::lost_inputs::{self, starts_in_doubt};
-use super::{Next, Situation, children};
+use crate::decide::calls::children;
+use crate::decide::inputs::lost_inputs::{self, starts_in_doubt};
+use crate::decide::{Next, Situation};
 use crate::journal::{By, CatchUp, Entry, RecoveryEvent, RunPhase, StepStatus};
 use crate::run::CallNumber;
 

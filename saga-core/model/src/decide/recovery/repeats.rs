@@ -6,7 +6,7 @@ use crate::decide::Situation;
 use crate::run::CallNumber;
 
 /// Returns whether a step that only the recovery has put in doubt is looked up, although it is idempotent.
-pub(in crate::decide) fn needs_lookup(at: &Situation<'_>, call: CallNumber, contract: &StepContract) -> bool {
+pub(crate) fn needs_lookup(at: &Situation<'_>, call: CallNumber, contract: &StepContract) -> bool {
     let Some(state) = at.run.active_recovery() else { return false };
     if !at.run.is_only_doubted(call) {
         return false;
@@ -16,7 +16,7 @@ pub(in crate::decide) fn needs_lookup(at: &Situation<'_>, call: CallNumber, cont
 
 /// Returns whether finding this step's effect shows that the lost execution did not unwind. For example, a check finds
 /// that the article is published. The lost execution has then passed its pivot, and its earlier effects stand.
-pub(in crate::decide) fn rules_out_an_unwind(contract: &StepContract) -> bool {
+pub(crate) fn rules_out_an_unwind(contract: &StepContract) -> bool {
     contract.is_irreversible() && contract.verification.is_some()
 }
 

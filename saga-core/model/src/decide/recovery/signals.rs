@@ -1,14 +1,16 @@
 //! The waits of a recovering run: signals that are sent again, and waits that the lost execution cannot have passed.
 
 use super::paths;
-use crate::decide::lost_inputs::{are_complete, is_held_for_signal, may_be_resent};
-use crate::decide::{BodyState, Item, Next, Situation, answers, children, requests, waits};
+use crate::decide::calls::{children, requests, waits};
+use crate::decide::inbox::answers;
+use crate::decide::inputs::lost_inputs::{are_complete, is_held_for_signal, may_be_resent};
+use crate::decide::{BodyState, Item, Next, Situation};
 use crate::journal::{CatchUp, Decision, Entry, RunPhase, WaitKind, WaitName, WaitState};
 use crate::run::CallNumber;
 
 /// Settles the open review if the item that it asks for has arrived. For example, the review says that an approval may
 /// have been lost, and the approver then sends it again.
-pub(in crate::decide) fn resume(at: &Situation<'_>) -> Option<Next> {
+pub(crate) fn resume(at: &Situation<'_>) -> Option<Next> {
     if !is_held_for_signal(at.run) {
         return None;
     }

@@ -6,8 +6,8 @@
 
 use super::{Precondition, reviews};
 use crate::contract::{KeyMemory, QuietPeriod, StepContract};
-use crate::decide::key_expiry::is_forgotten;
-use crate::decide::retries::allows_retry;
+use crate::decide::attempts::key_expiry::is_forgotten;
+use crate::decide::inputs::retries::allows_retry;
 use crate::decide::{CRASH_LIMIT, Next, Situation, start};
 use crate::journal::{CatchUp, Phase, RetryCause, StepState};
 use crate::recovery::Concern;
@@ -21,7 +21,7 @@ struct Unconfirmed<'a> {
 }
 
 /// Passes if all effects that the run relies on are known to exist.
-pub(in crate::decide) fn require_standing_effects(at: &Situation<'_>, state: &CatchUp) -> Precondition {
+pub(crate) fn require_standing_effects(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     require_finished_checks(at, state)?;
 
     let missing = unconfirmed(at, state).filter(|effect| effect.step.is_missing());
@@ -38,7 +38,7 @@ pub(in crate::decide) fn require_standing_effects(at: &Situation<'_>, state: &Ca
 }
 
 /// Passes once no check is left that could confirm an effect.
-pub(in crate::decide) fn require_finished_checks(at: &Situation<'_>, state: &CatchUp) -> Precondition {
+pub(crate) fn require_finished_checks(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     for effect in unconfirmed(at, state) {
         if effect.contract.detects_undo()
             && let Some(next) = next_check(at, state, &effect)
@@ -50,7 +50,7 @@ pub(in crate::decide) fn require_finished_checks(at: &Situation<'_>, state: &Cat
 }
 
 /// Passes if it is safe to send this undo although the lost execution may have sent it too.
-pub(in crate::decide) fn require_safe_undo_key(
+pub(crate) fn require_safe_undo_key(
     at: &Situation<'_>,
     state: &CatchUp,
     call: CallNumber,

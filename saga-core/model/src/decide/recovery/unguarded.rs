@@ -7,8 +7,8 @@
 use super::{Precondition, divergence, paths, repeats, reviews};
 use crate::contract::{KeyMemory, StepContract};
 use crate::decide::Situation;
-use crate::decide::key_expiry::is_forgotten;
-use crate::decide::lost_inputs::starts_in_doubt;
+use crate::decide::attempts::key_expiry::is_forgotten;
+use crate::decide::inputs::lost_inputs::starts_in_doubt;
 use crate::journal::{CatchUp, ChildReport, Phase, RunPhase, StepState};
 use crate::recovery::Concern;
 use crate::run::CallNumber;

@@ -1,8 +1,9 @@
 //! The simulated services: what an attempt does to the effects, and which outcome its worker sees.
 
-use super::super::{AttemptStart, Outcome, outcome};
 use super::Walk;
 use crate::contract::{Class, Idempotency, StepContract};
+use crate::decide::outcome;
+use crate::decide::{AttemptStart, Outcome};
 use crate::exchange::{CheckResult, FailureReport};
 use crate::journal::Phase;
 use crate::payload::Payload;

@@ -1,7 +1,7 @@
 //! Simulates the parent and the children of a walk's run, and verifies the messages that the run sends to them.
 
-use super::super::{ChildEffect, Command, Item, child_effects};
 use super::Walk;
+use crate::decide::{ChildEffect, Command, Item, child_effects};
 use crate::journal::{ChildReport, End, Entry, StepState, StepStatus};
 use crate::payload::Payload;
 use crate::run::CallNumber;

@@ -1,8 +1,9 @@
 //! Invariants of every decision, for any journal. Walks and the fuzzer call [`ask`] instead of `next`.
 
-use super::super::{Next, Situation, children, forward, next};
 use crate::contract::{Idempotency, Needs, Reversibility, StepContract};
 use crate::decide::RunSummary;
+use crate::decide::calls::children;
+use crate::decide::{Next, Situation, forward, next};
 use crate::journal::{
     Action, CallState, ClaimStatus, End, Entry, Phase, RetryCause, Run, RunPhase, StepState, StepStatus,
 };
@@ -86,7 +87,7 @@ fn check_entry(at: &Situation<'_>, run: &Run, entry: &Entry) {
             match phase {
                 Phase::Forward => {
                     check_retry(forward, step, contract);
-                    let key_expired = super::super::key_expiry::has_key_expired(at, *call, step, contract);
+                    let key_expired = crate::decide::attempts::key_expiry::has_key_expired(at, *call, step, contract);
                     assert!(!key_expired, "`{}` is retried although its key may have expired", step.step);
                 }
                 Phase::Check => assert!(contract.verification.is_some(), "`{}` cannot be looked up", step.step),

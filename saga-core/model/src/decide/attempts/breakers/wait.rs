@@ -1,0 +1,152 @@
+//! The wait of one attempt at a breaker that is not closed.
+//!
+//! The call joins the breaker's queue, and waits for a *pass*: the permission to send one attempt, either as a probe or
+//! because the service has recovered. If none comes within the breaker's `max_wait`, it opens a review.
+
+use super::failures::is_repeatable;
+use crate::contract::{Breaker, Class, StepContract};
+use crate::decide::attempts::key_expiry::next_expiry;
+use crate::decide::attempts::takeover::after_lost_request;
+use crate::decide::inputs::permits::OpenBreaker;
+use crate::decide::{Next, Situation};
+use crate::exchange::{Code, FailureReport};
+use crate::journal::{BreakerHold, Entry, Phase, Reason, StepState};
+use crate::outage::{Lane, Outage, Trigger};
+use crate::run::{CallNumber, Timestamp};
+
+/// Returns the decision for an attempt that is due, unless its breaker is closed or has given it a pass.
+pub(crate) fn hold_back(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -> Option<Next> {
+    let OpenBreaker { breaker, outage, .. } = at.permits.open_breaker(&step.step)?;
+    let contract = at.definition.step(&step.step)?;
+    let attempt = HeldAttempt { at, call, phase, step, contract, breaker: *breaker, outage };
+
+    let wait = match at.run.breaker_wait(call) {
+        Some(wait) if wait.hold.phase == phase && wait.hold.breaker == breaker.name => wait,
+        _ => return Some(attempt.join_queue()),
+    };
+    match wait.pass {
+        Some(issued) if outage.is_current(issued) => None,
+        // The breaker has opened again since it issued this pass.
+        Some(_) => Some(attempt.join_queue()),
+        None => Some(attempt.wait_in_queue(wait.at)),
+    }
+}
+
+/// An attempt that is due, and the breaker that holds it back.
+struct HeldAttempt<'a> {
+    at: &'a Situation<'a>,
+    call: CallNumber,
+    phase: Phase,
+    step: &'a StepState,
+    contract: &'a StepContract,
+    breaker: Breaker,
+    outage: &'a Outage,
+}
+
+impl HeldAttempt<'_> {
+    /// Decides for a call that has been in the queue since `joined`.
+    fn wait_in_queue(&self, joined: Timestamp) -> Next {
+        let HeldAttempt { at, call, breaker, outage, .. } = *self;
+        let delayed_since = at.run.delayed_since(call).unwrap_or(at.now).max(outage.since);
+        // An operator has planned a maintenance window, so `max_wait` counts from its end.
+        let counts_from = outage.window(delayed_since).unwrap_or(delayed_since);
+        let mut review_at = counts_from.plus(at.retries.max_wait(breaker));
+
+        // A run was paused over the weekend, for example, and `max_wait` ran out meanwhile. It could not probe, so the
+        // service may have recovered long ago. It joins the queue again, and gets the time for one more probe.
+        if !self.has_backoff_beyond(review_at) {
+            if joined > review_at {
+                review_at = joined.plus(breaker.probe_interval + breaker.max_probe_interval());
+            } else if at.now.since(review_at) > breaker.probe_interval {
+                return self.join_queue();
+            }
+        }
+
+        // A refund waits here, for example, and the next undo of the unwind is possible for only another day. The
+        // review opens when a quarter of the time is left, so that a person can still act.
+        let holds_up_undos = self.phase == Phase::Undo || !at.run.goes_forward(call);
+        if holds_up_undos && let Some((expiry, _)) = at.next_undo_expiry() {
+            review_at = review_at.min(expiry.minus(expiry.since(delayed_since) / 4));
+        }
+
+        if let Some(wait) = at.wait_until(Some(review_at.min(self.next_change()))) {
+            return wait;
+        }
+        after_lost_request(at, call, || self.review(delayed_since))
+    }
+
+    fn has_backoff_beyond(&self, time: Timestamp) -> bool {
+        let StepState { forward, check, undo, .. } = self.step;
+        [forward, check, undo].iter().any(|attempts| attempts.again > Some(time))
+    }
+
+    /// Returns the next time at which the decision may change even without a pass.
+    fn next_change(&self) -> Timestamp {
+        let HeldAttempt { at, call, phase, step, contract, .. } = *self;
+        // An operator may end a maintenance window early, which does not wake the run.
+        let window_may_have_ended = at.now.plus(self.breaker.max_wait);
+        let key_expires = next_expiry(at, call, step, contract);
+        let phase_expires = match phase {
+            Phase::Undo => step.undo_expiry(contract),
+            Phase::Forward if !step.is_queued() => contract.within.map(|timeout| step.intended.plus(timeout)),
+            Phase::Forward | Phase::Check => None,
+        };
+        let mut next = Timestamp::LATEST;
+        for time in [Some(window_may_have_ended), key_expires, phase_expires].into_iter().flatten() {
+            if time > at.now {
+                next = next.min(time);
+            }
+        }
+        next
+    }
+
+    fn join_queue(&self) -> Next {
+        let name = self.breaker.name;
+        let (code, cause) = match &self.outage.trigger {
+            Some(trigger) => (code_to_show(trigger), "because its service keeps failing"),
+            None => (Code::Maintenance.name(), "for maintenance"),
+        };
+        let message = format!("the circuit breaker `{name}` is open {cause}");
+        Next::Write(vec![Entry::BreakerAwaited(BreakerHold {
+            call: self.call,
+            phase: self.phase,
+            lane: self.lane(),
+            breaker: name.to_owned(),
+            report: FailureReport::internal(Class::Transient, code, message),
+        })])
+    }
+
+    /// The breaker chooses its probes by their lanes. An attempt that cannot be repeated is its last choice.
+    fn lane(&self) -> Lane {
+        let HeldAttempt { at, phase, step, contract, .. } = *self;
+        if !is_repeatable(contract, at.retries.policy(contract, phase), phase) {
+            Lane::Fragile
+        } else if step.attempts(phase).last.is_some() {
+            Lane::Failed
+        } else {
+            Lane::Fresh
+        }
+    }
+
+    fn review(&self, delayed_since: Timestamp) -> Next {
+        let (reason, class) = if self.phase == Phase::Undo {
+            (Reason::UndoFailed, Class::Transient)
+        } else if self.step.doubt.is_some() {
+            (Reason::UnknownOutcome, Class::Unknown)
+        } else {
+            (Reason::ForwardExhausted, Class::Transient)
+        };
+        let name = self.breaker.name;
+        let message = format!("the call has waited at the circuit breaker `{name}` since {delayed_since}");
+        self.at.review(Some(self.call), reason, Code::BreakerOpen.report(class, message))
+    }
+}
+
+/// A waiting call shows the code of the failure that has opened the breaker, so that operators see one cause. A reserved
+/// code would make the call seem to have that problem itself.
+fn code_to_show(trigger: &Trigger) -> &str {
+    match trigger.code.as_deref() {
+        Some(code) if !Code::named(code).is_some_and(Code::is_reserved) => code,
+        _ => Code::BreakerOpen.name(),
+    }
+}

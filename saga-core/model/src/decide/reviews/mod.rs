@@ -1,0 +1,111 @@
+//! Opens a review, which stops the whole run until a person decides.
+
+pub(crate) mod actions;
+
+use crate::contract::{Class, StepContract};
+use crate::decide::attempts::key_expiry;
+use crate::decide::{Next, Situation, summary};
+use crate::exchange::{Code, FailureReport, cut};
+use crate::journal::{Action, Cause, Entry, Reason, RunPhase, StepState};
+use crate::run::{CallNumber, Timestamp};
+
+impl Situation<'_> {
+    /// Opens a review of a call, or of the run as a whole. `last` tells the person what has happened.
+    pub(crate) fn review(&self, call: Option<CallNumber>, reason: Reason, mut last: FailureReport) -> Next {
+        // A step fails with its own `once_conflict`, for example. Every reader of the review would take it for ours.
+        if call.is_some_and(|call| self.run.has_own_code(call, &last))
+            && let Some(code) = last.code.take()
+        {
+            last.message = cut(&format!("{code}: {}", last.message));
+        }
+        if let Some((expiry, step)) = self.next_undo_expiry() {
+            last.message =
+                cut(&format!("{} (decide before {expiry}: `{step}` can be undone until then)", last.message));
+        }
+        let step = call.and_then(|call| self.run.step(call));
+        let contract = step.and_then(|step| self.definition.step(&step.step));
+        let owner = contract.and_then(|contract| contract.owner).unwrap_or(self.definition.owner);
+        Next::Write(vec![Entry::ReviewOpened {
+            review: u32::try_from(self.run.reviews.len()).unwrap_or(u32::MAX - 1) + 1,
+            call,
+            reason,
+            owner: owner.to_owned(),
+            first: self.original_failure(step, &last),
+            last,
+            actions: self.actions_to_offer(call, reason, step, contract),
+        }])
+    }
+
+    /// Returns what the trouble began with. For example, a review of a failed refund also shows the declined shipment
+    /// that made the run unwind.
+    fn original_failure(&self, step: Option<&StepState>, last: &FailureReport) -> Option<FailureReport> {
+        if let RunPhase::Unwinding(cause) = &self.run.phase {
+            return Some(report_of(cause));
+        }
+        let first = step?.first_unknown.as_deref()?;
+        if first == last { None } else { Some(first.clone()) }
+    }
+
+    fn actions_to_offer(
+        &self,
+        call: Option<CallNumber>,
+        reason: Reason,
+        step: Option<&StepState>,
+        contract: Option<&StepContract>,
+    ) -> Vec<Action> {
+        let key_has_expired = match (call, step, contract) {
+            (Some(call), Some(step), Some(contract)) => key_expiry::has_key_expired(self, call, step, contract),
+            _ => false,
+        };
+        let mut actions = actions::available_actions(reason, self.run, call, contract, key_has_expired);
+        if let Some(call) = call
+            && self.must_not_fail(call)
+        {
+            let was_denied_its_claim = self.run.denied_by(call).is_some();
+            let failing = if was_denied_its_claim { Action::MarkNotApplied } else { Action::Compensate };
+            actions.retain(|action| *action != failing);
+        }
+        actions
+    }
+
+    /// Returns whether not even an operator may make this call return `Err`.
+    ///
+    /// For example, a `retriable` step sends the receipt after the pivot. The compiler has assumed that it never fails.
+    /// If it did, the body would return that error after its pivot, and the run could neither unwind nor continue.
+    pub(crate) fn must_not_fail(&self, call: CallNumber) -> bool {
+        let Some(step) = self.run.step(call) else { return false };
+        let body_waits_for_it = self.run.goes_forward(call) && step.output().is_none();
+        let is_retriable = self.definition.step(&step.step).is_none_or(|contract| contract.retriable);
+        body_waits_for_it
+            && is_retriable
+            && (self.run.past_pivot_besides(call) || self.definition.has_pivot_beside(&step.step))
+    }
+
+    /// Returns the time at which the next undo window closes, and the name of its step.
+    pub(crate) fn next_undo_expiry(&self) -> Option<(Timestamp, &str)> {
+        if self.run.past_pivot() {
+            return None;
+        }
+        let mut expiries = Vec::new();
+        for (_, step) in self.run.unsettled_steps() {
+            if let Some(contract) = self.definition.step(&step.step)
+                && let Some(expiry) = step.undo_expiry(contract)
+                && expiry > self.now
+            {
+                expiries.push((expiry, step.step.as_str()));
+            }
+        }
+        expiries.into_iter().min()
+    }
+}
+
+/// Converts the cause of an unwind into a failure report, so that a review can show it next to the undo's failure.
+fn report_of(cause: &Cause) -> FailureReport {
+    let code = match cause {
+        Cause::Refused { .. } => Code::Refused,
+        Cause::Cancelled { .. } => Code::Cancelled,
+        Cause::DeadlineExceeded => Code::Deadline,
+        Cause::Decided { .. } => Code::Decided,
+    };
+    code.report(Class::Refused, summary::describe_cause(cause))
+}
