@@ -2,6 +2,7 @@
 
 use super::Mutant;
 
+const GATE: &str = "saga-core/model/src/decide/gates/unread_values.rs";
 const UNREAD_VALUES: &str = "saga-core/model/src/decide/unread_values.rs";
 
 pub(super) const MUTANTS: &[Mutant] = &[
@@ -17,7 +18,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "child_input_read_in_part",
         saga: "basket",
         breaks: "a worker ignores an unknown field of a child's input",
-        file: UNREAD_VALUES,
+        file: GATE,
         right: "at.types.saga_inputs?",
         wrong: "at.types.saga_inputs.filter(|_| !MUTANT || at.run.parent.is_none())?",
     },
@@ -25,7 +26,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "signal_read_in_part",
         saga: "renewal",
         breaks: "a worker ignores an unknown field of a signal, in a later turn",
-        file: UNREAD_VALUES,
+        file: GATE,
         right: "    if next == Next::Ended {",
         wrong: "    if next == Next::Ended || MUTANT && at.run.turn > 1 {",
     },
@@ -41,9 +42,9 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "child_output_read_in_part",
         saga: "brokered",
         breaks: "a worker ignores an unknown field of a child's output",
-        file: UNREAD_VALUES,
-        right: "if is_own {",
-        wrong: "if is_own || MUTANT && at.run.step(*call).is_some_and(|step| step.child.is_some()) {",
+        file: GATE,
+        right: "if this_worker_wrote_it {",
+        wrong: "if this_worker_wrote_it || MUTANT && at.run.step(call).is_some_and(|step| step.child.is_some()) {",
     },
     Mutant {
         name: "attempt_values_read_in_part",
