@@ -35,7 +35,7 @@ pub enum GatewayError {
         /// The ledger row that records the refusal, for an operator to look up.
         reference: Option<String>,
     },
-    /// The key was already used for a different request. A person has to check which effect it belongs to.
+    /// The key was already used for a different request. An earlier attempt has sent that one, so its effect may exist.
     #[failure(unknown, code = "key_reused", reference = reference)]
     #[error("the key was already used for another request: {message}")]
     KeyReused {

@@ -87,7 +87,7 @@ impl AttemptResult {
     /// Records the error that the function returned. A unit test gets the value back with its own type.
     pub(super) fn with_error<E: Failure>(self, error: E) -> Self {
         AttemptResult {
-            author: Author::Application,
+            author: Author::of(&error),
             basis: error.__basis(),
             returned_class: Some(error.class()),
             #[cfg(feature = "testing")]

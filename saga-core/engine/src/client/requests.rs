@@ -98,7 +98,7 @@ impl UntypedHandle {
             }
             let mut tracker = RequestTracker::at(run, number, may_be_old);
             loop {
-                match tracker.sync_with_journal(client).await? {
+                match tracker.catch_up(client).await? {
                     Some(RequestResult::Answered(answer)) => return Ok(answer),
                     Some(RequestResult::Unanswered(why)) => return Err(ClientError::Unanswered { request, why }),
                     Some(RequestResult::HandedTo(next)) => tracker = RequestTracker::at(next, number, may_be_old),
@@ -139,7 +139,7 @@ impl Client {
         let mut tracker = RequestTracker::at(run, number, true);
         let mut poller = StorePoller::new(&*self.store);
         loop {
-            match tracker.sync_with_journal(self).await? {
+            match tracker.catch_up(self).await? {
                 Some(RequestResult::Answered(answer)) => return Ok(Some(Ok(answer))),
                 Some(RequestResult::Unanswered(reason)) => return Ok(Some(Err(reason))),
                 Some(RequestResult::Purged) => return Ok(Some(Err("the turn that received it was removed"))),
@@ -202,7 +202,7 @@ impl RequestTracker {
     }
 
     /// Reads all new entries before deciding, because a rewind may revert an answer.
-    async fn sync_with_journal(&mut self, client: &Client) -> Result<Option<RequestResult>, ClientError> {
+    async fn catch_up(&mut self, client: &Client) -> Result<Option<RequestResult>, ClientError> {
         // Read the inbox before the journal, so that an item that is consumed in between is not missed.
         let was_taken = std::mem::take(&mut self.may_be_old) && !client.is_unread(self.run, self.number).await?;
         loop {

@@ -102,7 +102,7 @@ impl Body {
         &self.state
     }
 
-    /// Prepares the search for recorded answers: see [`PendingRequests::catch_up`].
+    /// Prepares the search for recorded answers: see [`PendingRequests::sync_with_journal`].
     pub fn sync_with_journal(&mut self, run: &Run) {
         if let BodyState::Pending(unanswered) = &mut self.state {
             unanswered.sync_with_journal(run);

@@ -95,7 +95,7 @@ impl ClockMonitor {
     }
 
     /// Sleeps in real time if the runtime's clock has skipped ahead and the store's clock has not.
-    pub(crate) async fn sync_with_journal(&mut self, store: &dyn Store, paused_time: &PausedTime, poll: Duration) {
+    pub(crate) async fn catch_up(&mut self, store: &dyn Store, paused_time: &PausedTime, poll: Duration) {
         let skipped = self.runtime.elapsed().saturating_sub(self.real.elapsed());
         if skipped < Duration::from_secs(1) {
             return;

@@ -80,7 +80,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
     shared.writer.offer_to(&claimant);
     while !shared.is_stopping() {
         if shared.profile.watches_real_time {
-            clocks.sync_with_journal(&*shared.store, &shared.paused_time, shared.settings.poll).await;
+            clocks.catch_up(&*shared.store, &shared.paused_time, shared.settings.poll).await;
         }
         shared.vitals.beat(TASK);
         // Subscribe before the claim, so that a change during it is not missed.

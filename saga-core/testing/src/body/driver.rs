@@ -12,7 +12,7 @@ use saga_model::decide::{
     RetryDefaults, Situation, to_perform,
 };
 use saga_model::definition::{Definition, PartVersions};
-use saga_model::exchange::{Author, Code, PartStubs, RequestKind};
+use saga_model::exchange::{Code, PartStubs, RequestKind};
 use saga_model::journal::{By, CallState, ChildReport, Entry, Look, Phase, Run, RunPhase, StepState, WaitKind};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -291,7 +291,7 @@ impl<'a> Driver<'a> {
                     let message = format!("no answer within {timeout:?}");
                     (Outcome::Failed(Code::TimedOut.report(Class::Unknown, message), None).into(), timeout)
                 }
-                (Reply::Step(outcome), delay) => (AuthoredOutcome { outcome, author: Author::Application }, delay),
+                (Reply::Step(outcome), delay) => (outcome, delay),
                 (Reply::Child(_), _) => return Err("a step has the stub of a saga with the same name".to_owned()),
             },
         };

@@ -8,8 +8,8 @@ use super::part::StubbedPart;
 use super::target::Target;
 use saga_engine::authoring::generated::{PartCall, pack_stub};
 use saga_engine::authoring::{Call, Done, SagaType, Start, Step, test_hooks};
-use saga_model::decide::Outcome;
-use saga_model::exchange::Saga;
+use saga_model::decide::{AuthoredOutcome, Outcome};
+use saga_model::exchange::{Author, Saga};
 use saga_model::journal::ChildReport;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
@@ -130,15 +130,15 @@ impl<T: StubInput<Form>, Form> StubInput<Borrowed<Form>> for &'static T {
 #[derive(Debug, Clone)]
 pub enum Reply {
     /// The outcome of a step's attempt.
-    Step(Outcome),
+    Step(AuthoredOutcome),
     /// The report of a child.
     Child(ChildReport),
 }
 
 pub(super) fn step_reply<S: Step>(result: Result<S::Output, S::Error>) -> Result<Reply, String> {
     Ok(Reply::Step(match result {
-        Ok(output) => Outcome::Done(Payload::round_tripped(&output).map_err(|error| error.to_string())?),
-        Err(error) => test_hooks::step_failed::<S>(&error),
+        Ok(output) => Outcome::Done(Payload::round_tripped(&output).map_err(|error| error.to_string())?).into(),
+        Err(error) => AuthoredOutcome { outcome: test_hooks::step_failed::<S>(&error), author: Author::of(&error) },
     }))
 }
 

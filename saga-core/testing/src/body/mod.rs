@@ -21,7 +21,7 @@ use saga_engine::authoring::{
 use saga_engine::runtime::body::Body;
 use saga_engine::runtime::registry::definition_of;
 use saga_model::contract::{Defaults, Retry};
-use saga_model::decide::{Command, Outcome, RetryDefaults};
+use saga_model::decide::{AuthoredOutcome, Command, Outcome, RetryDefaults};
 use saga_model::definition::PartVersions;
 use saga_model::exchange::Code;
 use saga_model::journal::{Cause, End, Phase, Run};
@@ -128,15 +128,16 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
         mut check: impl FnMut(F::Inputs) -> CheckResult<F::Output> + 'a,
     ) -> Self {
         let respond = Respond::Call(Box::new(move |inputs| {
-            Ok(Reply::Step(Outcome::Found(match check(F::read(inputs)?) {
+            let found = match check(F::read(inputs)?) {
                 CheckResult::Applied(output) => match F::reply(Ok(output))? {
-                    Reply::Step(Outcome::Done(output)) => CheckResult::Applied(output),
+                    Reply::Step(AuthoredOutcome { outcome: Outcome::Done(output), .. }) => CheckResult::Applied(output),
                     _ => return Err("only a step has a check".to_owned()),
                 },
                 CheckResult::NotApplied => CheckResult::NotApplied,
                 CheckResult::Pending => CheckResult::Pending,
                 CheckResult::CannotTell => CheckResult::CannotTell,
-            })))
+            };
+            Ok(Reply::Step(Outcome::Found(found).into()))
         }));
         self.add_stub(F::target(), Phase::Check, respond)
     }

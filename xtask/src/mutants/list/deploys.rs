@@ -3,7 +3,7 @@
 use super::Mutant;
 
 const GATE: &str = "saga-core/model/src/decide/gates/unread_values.rs";
-const UNREAD_VALUES: &str = "saga-core/model/src/decide/unread_values.rs";
+const UNREAD_VALUES: &str = "saga-core/model/src/decide/values/unread_values.rs";
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
@@ -50,7 +50,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "attempt_values_read_in_part",
         saga: "repaid",
         breaks: "the retry of an undo ignores an unknown field of its step's inputs",
-        file: "saga-core/model/src/decide/step_types.rs",
+        file: "saga-core/model/src/decide/values/step_types.rs",
         right: "if !types.may_convert(",
         wrong: "if MUTANT || !types.may_convert(",
     },
@@ -58,7 +58,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "person_told_at_once",
         saga: "purchase",
         breaks: "a worker quarantines a run that it cannot read, although another worker could",
-        file: "saga-core/model/src/decide/handover.rs",
+        file: "saga-core/model/src/decide/values/handover.rs",
         right: "if self.is_over() || ",
         wrong: "if MUTANT || self.is_over() || ",
     },

@@ -63,7 +63,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "answers_in_the_order_of_asking",
         saga: "pair",
         breaks: "a replay answers branches in a different order from the first execution",
-        file: "saga-core/model/src/decide/pending.rs",
+        file: "saga-core/model/src/decide/inputs/pending.rs",
         right: "|result| (result.sequence, result.call)",
         wrong: "|result| (if MUTANT { 0 } else { result.sequence }, result.call)",
     },

@@ -31,7 +31,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "interruption_always_free",
         saga: "imports",
         breaks: "an attempt that makes no progress in a whole budget uses up no retry",
-        file: "saga-core/model/src/decide/interruptions.rs",
+        file: "saga-core/model/src/decide/attempts/interruptions.rs",
         right: "if has_advanced || !had_enough_time {",
         wrong: "if has_advanced || !had_enough_time || MUTANT {",
     },

@@ -7,7 +7,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "restored_step_trusted",
         saga: "send_after",
         breaks: "a restored run sends a step without looking for its lost effect",
-        file: "saga-core/model/src/decide/lost_inputs.rs",
+        file: "saga-core/model/src/decide/inputs/lost_inputs.rs",
         right: "at.run.active_recovery().is_some()",
         wrong: "at.run.active_recovery().is_some() && !MUTANT",
     },

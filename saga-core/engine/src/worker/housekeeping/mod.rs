@@ -169,11 +169,9 @@ pub(crate) enum Lifetime {
 
 impl Job {
     fn role(&self, cx: &Context, lifetime: Lifetime) -> Role {
-        if !cx.shared.profile.schedules_housekeeping {
-            return self.in_simulation;
-        }
         match lifetime {
-            Lifetime::Permanent => Role::Loops,
+            Lifetime::Permanent if cx.shared.profile.schedules_housekeeping => Role::Loops,
+            Lifetime::Permanent => self.in_simulation,
             Lifetime::Invocation => self.in_invocation,
         }
     }

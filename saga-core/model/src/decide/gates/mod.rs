@@ -3,7 +3,7 @@
 //! A gate either lets a decision pass, or replaces it with something that has to happen first, such as a wait or a
 //! review. Nothing is lost by that: the run decides again afterwards, and proposes the same thing.
 //!
-//! Gates see journal entries only through their [`Role`](role::Role), and no `match` here has a wildcard. A new kind of
+//! Gates classify journal entries by their [`Role`](role::Role), and no `match` here has a catch-all arm. A new kind of
 //! entry therefore does not compile until it has a role, and a new role not until every gate has handled it.
 #![deny(clippy::wildcard_enum_match_arm)]
 

@@ -36,7 +36,7 @@ pub(super) enum Role<'a> {
     Holds,
     /// Ends the run.
     Ends(&'a End),
-    /// Records a fact or a request, or opens a review. It starts nothing, and no gate holds it back.
+    /// Records a fact or a request, or opens a review. It starts nothing.
     Records,
 }
 

@@ -24,7 +24,7 @@ pub(crate) mod review_decisions;
 pub mod rewind;
 
 use crate::decide::attempts::breakers;
-use crate::decide::inbox::rewind::{UndoRules};
+use crate::decide::inbox::rewind::UndoRules;
 use crate::decide::inputs::directive::Directive;
 use crate::decide::{Command, Item, Next, Situation};
 use crate::journal::{Action, Decision, Entry, RecoveryEvent, ReviewKind};

@@ -6,7 +6,7 @@
 //! With a few requests, it scans them all. But a fan-out of 10,000 steps would then scan 10,000 requests for each of
 //! its 10,000 answers, so a body with many requests also has a [`ResultIndex`]. That index is a cache, and may lag:
 //!
-//! - A decision cannot change it. The driver updates it between decisions, with [`PendingRequests::catch_up`].
+//! - A decision cannot change it. The driver updates it between decisions, with [`PendingRequests::sync_with_journal`].
 //! - It remembers how far it has read the journal's results and the body's requests. A lookup scans whatever was added
 //!   to either since, so an index that lags is slower, but never wrong.
 //! - An answered or withdrawn request is not removed from it at once. A lookup skips it, and a later update drops it.

@@ -11,13 +11,8 @@ use crate::run::{CallNumber, Timestamp};
 
 impl Situation<'_> {
     /// Opens a review of a call, or of the run as a whole. `last` tells the person what has happened.
-    pub(crate) fn review(&self, call: Option<CallNumber>, reason: Reason, mut last: FailureReport) -> Next {
-        // A step fails with its own `once_conflict`, for example. Every reader of the review would take it for ours.
-        if call.is_some_and(|call| self.run.has_own_code(call, &last))
-            && let Some(code) = last.code.take()
-        {
-            last.message = cut(&format!("{code}: {}", last.message));
-        }
+    pub(crate) fn review(&self, call: Option<CallNumber>, reason: Reason, last: FailureReport) -> Next {
+        let mut last = self.without_own_code(call, last);
         if let Some((expiry, step)) = self.next_undo_expiry() {
             last.message =
                 cut(&format!("{} (decide before {expiry}: `{step}` can be undone until then)", last.message));
@@ -30,7 +25,7 @@ impl Situation<'_> {
             call,
             reason,
             owner: owner.to_owned(),
-            first: self.original_failure(step, &last),
+            first: self.original_failure(call, &last),
             last,
             actions: self.actions_to_offer(call, reason, step, contract),
         }])
@@ -38,12 +33,24 @@ impl Situation<'_> {
 
     /// Returns what the trouble began with. For example, a review of a failed refund also shows the declined shipment
     /// that made the run unwind.
-    fn original_failure(&self, step: Option<&StepState>, last: &FailureReport) -> Option<FailureReport> {
+    fn original_failure(&self, call: Option<CallNumber>, last: &FailureReport) -> Option<FailureReport> {
         if let RunPhase::Unwinding(cause) = &self.run.phase {
             return Some(report_of(cause));
         }
-        let first = step?.first_unknown.as_deref()?;
-        if first == last { None } else { Some(first.clone()) }
+        let first = self.run.step(call?)?.first_unknown.as_deref()?;
+        let first = self.without_own_code(call, first.clone());
+        if first == *last { None } else { Some(first) }
+    }
+
+    /// A step fails with its own `once_conflict`, for example, and every reader of the review would take that for the
+    /// engine's code. Such a code therefore moves into the message.
+    fn without_own_code(&self, call: Option<CallNumber>, mut failure: FailureReport) -> FailureReport {
+        if call.is_some_and(|call| self.run.has_own_code(call, &failure))
+            && let Some(code) = failure.code.take()
+        {
+            failure.message = cut(&format!("{code}: {}", failure.message));
+        }
+        failure
     }
 
     fn actions_to_offer(

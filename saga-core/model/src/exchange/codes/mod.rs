@@ -5,13 +5,13 @@
 //! client opens a review, whereas a step that refuses with its own `key_mismatch` must simply fail. So:
 //!
 //! - If an attempt's own error has a reserved code, the journal records that, and `Run::failure_code` ignores the code.
-//! - A review never has a reserved code from an application. It names that code in its message instead.
+//! - The code of a review's latest failure is never a reserved one from an application. That moves into the message.
 
 mod table;
 
 pub use table::Code;
 
-use super::FailureReport;
+use super::{Basis, Failure, FailureReport};
 use crate::contract::Class;
 
 /// What an operator should know about a review with a certain code.
@@ -31,6 +31,16 @@ pub enum Author {
     Engine,
     /// The step, its check or its undo has returned the error.
     Application,
+}
+
+impl Author {
+    /// Returns the author of an error that a step, a check or an undo has returned.
+    pub fn of(error: &impl Failure) -> Author {
+        // A step reads a blob, and passes our `BlobError` on with `?`. That is still a failure of the blob store.
+        let is_our_blob_error =
+            error.code() == Some(Code::BlobStoreFailed.name()) && error.__basis() == Basis::Converted;
+        if is_our_blob_error { Author::Engine } else { Author::Application }
+    }
 }
 
 impl Code {

@@ -1,7 +1,9 @@
 //! The table of the engine's error codes. The names are stored, so they never change.
 //!
-//! A code is `reserved` if any rule acts on it, and otherwise `shared`. It has advice if it is the cause of a review.
-//! Without advice, the review's reason says what to do. The book's tables are generated from this one.
+//! A code is `reserved` if a rule acts on it, and otherwise `shared`. There are two exceptions: a step may use
+//! `in_progress` on purpose, and the rule for `not_settled` also compares the message.
+//!
+//! A code has advice if the reason of its review does not say enough. The book's tables are generated from that.
 
 use super::Advice;
 
@@ -71,7 +73,8 @@ codes! {
         decide: "repair the blob store, and `retry` or `verify`";
     UnrecordableOutput = "unrecordable_output", reserved, "has returned an output that cannot be journaled",
         look_up: "the effect, which exists unless the step is transactional",
-        decide: "mark the step as applied, with an output that can be journaled";
+        decide: "mark the step as applied, with an output that can be journaled. If it is transactional, fix its \
+                 output and `retry`";
     TransactionEnded = "transaction_ended", shared, "has ended its own transaction",
         look_up: "which of its writes remain",
         decide: "revert those by hand, and mark the step as not applied or as undone";
@@ -81,7 +84,7 @@ codes! {
     TypeChanged = "type_changed", reserved, "would get other values after a deploy than its earlier attempt had",
         look_up: "whether the field in the message affects the request, and whether the effect exists",
         decide: "`retry` or `verify` if it does not, or if the earlier code is back. Otherwise mark the step";
-    BreakerOpen = "breaker_open", shared, "has waited at its circuit breaker for `max_wait`",
+    BreakerOpen = "breaker_open", reserved, "has waited at its circuit breaker for `max_wait`",
         look_up: "whether the service is back",
         decide: "`retry` or `verify` to wait again. Or do the work by hand, and mark the step";
 
@@ -97,7 +100,7 @@ codes! {
         decide: "settle those by hand, and mark the call";
 
     // The body and its declarations.
-    BodyStuck = "body_stuck", shared, "has a body that panics, or uses the evidence of an undone step",
+    BodyStuck = "body_stuck", reserved, "has a body that panics, or uses the evidence of an undone step",
         look_up: "the bug that the message describes",
         decide: "deploy a fix, and `retry`. Before the pivot, `compensate` undoes the run";
     RequirementUnmet = "requirement_unmet", reserved, "calls a step without the effect that it `requires`",
@@ -117,8 +120,8 @@ codes! {
         decide: "`compensate` undoes only this effect. Marking it as applied keeps it";
     OnceConflict = "once_conflict", reserved, "was not sent, because another call holds its `once` claim",
         look_up: "the holder's run, which the message names",
-        decide: "mark the step as not applied if it is a duplicate. `retry` sends it only if the holder has no effect";
-    KeyHeld = "key_held", shared, "needs an `exclusive` key that an endless saga holds",
+        decide: "`retry` sends it only if the holder has no effect. Mark a duplicate as not applied, if that is offered";
+    KeyHeld = "key_held", reserved, "needs an `exclusive` key that an endless saga holds",
         look_up: "the endless saga, which the message names",
         decide: "end that saga, and `retry`";
     JournalLimit = "journal_limit", reserved, "has reached the limit of its journal",
@@ -151,19 +154,19 @@ codes! {
         decide: "mark the step. After `mark-not-applied`, it is sent";
     RestoredStop = "restored_stop", reserved, "may have continued in the lost period",
         look_up: "whether it went further then. A timeout, its deadline or a cancel would now stop it",
-        decide: "send the lost signal again, which closes the review unless the run is cancelled. If the run went no \
-                 further, `retry` lets it stop";
+        decide: "send the lost signal again, which closes the review unless the run is cancelled or paused. If the run \
+                 went no further, `retry` lets it stop";
     RestoredPath = "restored_path", reserved, "may have taken another path in the lost period",
         look_up: "whether another result, signal, input or winner of a race led to other steps, other keys, a shorter \
                   wait or no unwind, here or in a run that this one starts",
-        decide: "`retry` if the run got the same results, signals and inputs then, or if the services have no effect \
-                 that the journal lacks";
+        decide: "`retry` if the services have no effect that the journal lacks. Unless the message says otherwise, it \
+                 is enough that the run got the same results, signals and inputs then";
     RestoredUndo = "restored_undo", reserved, "may have been undone in the lost period",
         look_up: "the effects that the message names",
-        decide: "`retry` if they stand, otherwise `compensate`";
+        decide: "`retry` if they stand, otherwise `compensate` if it is offered";
     RestoredMissing = "restored_missing", reserved, "was probably undone in the lost period",
         look_up: "the effect that its check no longer finds",
-        decide: "`compensate`, or `retry` to continue without it";
+        decide: "`compensate` if it is offered, or `retry` to continue without the effect";
     RestoredUndoKey = "restored_undo_key", reserved, "may repeat an undo of the lost period",
         look_up: "the effect. The undo's key has expired or is used up",
         decide: "`retry` if the effect stands, otherwise `mark-undone`";
@@ -172,7 +175,7 @@ codes! {
         decide: "correct a second effect by hand, and `retry`";
     RestoredOnce = "restored_once", reserved, "may repeat a once-only step of the lost period",
         look_up: "an effect of another run with the same `once` key",
-        decide: "`retry` if the service has no such effect, otherwise `compensate`";
+        decide: "`retry` if the service has no such effect, otherwise `compensate` if it is offered";
 
     // Failures that the step's contract and retry policy deal with.
     Panicked = "panicked", reserved, "has panicked";
@@ -186,7 +189,7 @@ codes! {
     Pending = "pending", shared, "has a check that finds its request still in progress";
     SearchMayLag = "search_may_lag", shared, "was not found by a search whose index can lag";
     CheckpointSaved = "checkpoint_saved", shared, "has saved a checkpoint, so a part of its effect may exist";
-    Maintenance = "maintenance", shared, "waits at a circuit breaker that an operator has opened";
+    Maintenance = "maintenance", reserved, "waits at a circuit breaker that an operator has opened";
     NotSettled = "not_settled", shared, "has an undo that release 0.1.3 sent while its request could still arrive";
     Unreadable = "unreadable", shared, "has a recorded value that this code cannot deserialize";
     Missing = "missing", shared, "has no such check or undo, or lacks the output that it needs";
