@@ -553,7 +553,7 @@ pub async fn blind_payout(cx: &mut Saga) -> Outcome {
     Ok(())
 }
 
-#[saga(version = 1, owner = "shop")]
+#[saga(version = 1, owner = "shop", allow(detached_pivot))]
 pub async fn payout_then_order(cx: &mut Saga) -> Outcome {
     start_detached(cx, blind_payout()).await;
     sleep(cx, days(1)).await;

@@ -4,7 +4,9 @@ use crate::fixtures::virtual_store;
 use saga_core::contract::Class;
 use saga_core::journal::Reason;
 use saga_core::simulate::explore;
-use saga_core::{Engine, Failure, PlainFailure, Saga, SagaType, StepCx, StepError, child, continue_as_new, saga, step};
+use saga_core::{
+    Engine, Failure, PlainFailure, Saga, SagaType, Start, StepCx, StepError, child, continue_as_new, saga, step,
+};
 use saga_model::exchange::Code;
 use serde::{Deserialize, Serialize};
 use std::fs;
@@ -26,9 +28,8 @@ impl Failure for Coded {
     }
 }
 
-#[step(compensable(undo = release), idempotent(key))]
+#[step(compensable(undo = release), idempotent)]
 pub async fn reserve(cx: &StepCx<Coded>) -> Result<(), Coded> {
-    let _ = cx.idempotency_key();
     Err(cx.env().clone())
 }
 
@@ -36,9 +37,8 @@ pub async fn release(_cx: &StepCx<Coded>, _made: Option<&()>) -> Result<(), Code
     Ok(())
 }
 
-#[step(compensable(undo = stuck_release), idempotent(key))]
-pub async fn hold(cx: &StepCx<Coded>) -> Result<(), Coded> {
-    let _ = cx.idempotency_key();
+#[step(compensable(undo = stuck_release), idempotent)]
+pub async fn hold(_cx: &StepCx<Coded>) -> Result<(), Coded> {
     Ok(())
 }
 
@@ -46,9 +46,8 @@ pub async fn stuck_release(cx: &StepCx<Coded>, _made: Option<&()>) -> Result<(),
     Err(cx.env().clone())
 }
 
-#[step(irreversible, idempotent(key), retriable)]
+#[step(irreversible, idempotent, retriable)]
 pub async fn announce(cx: &StepCx<Coded>) -> Result<(), Coded> {
-    let _ = cx.idempotency_key();
     Err(cx.env().clone())
 }
 
@@ -71,7 +70,7 @@ pub async fn failing_retriable_step(cx: &mut Saga) -> Result<(), StepError<Coded
 }
 
 /// Runs a saga until it ends or opens a review, and describes what it has done.
-async fn course_of<S>(saga: impl Fn() -> S, class: Class, code: &str) -> String
+async fn course_of<S>(saga: impl Fn() -> Start<S>, class: Class, code: &str) -> String
 where
     S: SagaType + saga_core::RunsOn<Coded>,
 {
@@ -97,7 +96,7 @@ where
     format!("{state:?} after {} attempts and {} undos, {review:?}", step.forward.started, step.undo.started)
 }
 
-async fn assert_codes_change_nothing<S>(saga: impl Fn() -> S + Copy, expected_when_refused: &str)
+async fn assert_codes_change_nothing<S>(saga: impl Fn() -> Start<S> + Copy, expected_when_refused: &str)
 where
     S: SagaType + saga_core::RunsOn<Coded>,
 {
@@ -142,7 +141,7 @@ fn a_refusal_with_a_reserved_code_opens_no_review_in_a_later_turn_or_a_child() {
     let ends_with = |code: &'static str| {
         let error = move |_: &_| Coded { class: Class::Refused, code: code.to_owned() };
         let simulation = explore(|| second_turn_with_child(true)).environment(error);
-        simulation.saga::<failing_step>().faults(1).prove().ends
+        simulation.child::<failing_step>().faults(1).prove().ends
     };
     let usual = ends_with("no_slot");
     assert!(usual.keys().any(|end| end.contains("failing_step")), "no schedule reaches the child: {usual:?}");

@@ -200,7 +200,7 @@ fn serve_request(at: &Situation<'_>, pending: &PendingRequests) -> Option<Next> 
     new_calls::start_first(at, pending)
 }
 
-/// Records the body's output, unless an effect exists that may not remain.
+/// Records the body's output, unless an effect exists that must not remain.
 fn after_success(at: &Situation<'_>, output: &Payload) -> Next {
     if let Some(review) = declarations::check_success(at) {
         return review;

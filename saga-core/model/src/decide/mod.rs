@@ -28,7 +28,10 @@
 //! - A *call* is one request of the body, such as a step or a wait. Calls are numbered from 0.
 //! - An *attempt* is one execution of a step, of its *check* (which looks the effect up) or of its *undo*.
 //! - A step is *in doubt* if one of its requests may have taken effect, as after a timeout. Its *quiet time* is the
-//!   time until which such a request can still arrive.
+//!   time until which such a request can still take effect: the last sign of the request, plus the step's `timeout`,
+//!   plus its `settle` or the default for that. It is never before the end of a lost worker's lease.
+//! - An attempt's `urge` says why it is due apart from the retry policy: an operator has `Asked` for it, it is a `Repeat`
+//!   of a lost or interrupted one, or it is a `Resend` after a check has found no effect.
 //! - A run *unwinds* when it gives up and undoes its effects. It cannot do so after its *pivot*, the first irreversible
 //!   step that may have taken effect.
 //! - A *held* child has completed, but stays open until its parent either *releases* it or *recalls* it to be undone.

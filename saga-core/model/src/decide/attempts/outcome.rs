@@ -176,6 +176,8 @@ impl Attempt<'_> {
         if run.is_partly_done(call) {
             return cannot_tell;
         }
+        // This ends the doubt, so even a step that is not idempotent may be sent again. If the step declares no `settle`,
+        // it rests on the default. Should the step then fail, `unknown_outcome::fail` still undoes it where that is safe.
         Entry::Looked { call, found: Look::NotApplied, again_in: None }
     }
 

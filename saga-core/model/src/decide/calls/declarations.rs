@@ -93,7 +93,7 @@ fn check_leftovers(at: &Situation<'_>, ending: &str, needs_keeps: impl Fn(&NodeK
     Some(at.review(Some(call), Reason::ForwardExhausted, Violation::Leftover.report(message)))
 }
 
-/// The names of the steps whose effects may not remain.
+/// The names of the steps whose effects must not remain.
 struct Forbidden {
     /// The steps that need `keeps(..)`, and have no item in it that applies.
     steps: Vec<&'static str>,

@@ -4,7 +4,8 @@
 //! review. Nothing is lost by that: the run decides again afterwards, and proposes the same thing.
 //!
 //! Gates classify journal entries by their [`Role`](role::Role), and no `match` here has a catch-all arm. A new kind of
-//! entry therefore does not compile until it has a role, and a new role not until every gate has handled it.
+//! entry therefore does not compile until it has a role, and a new role not until every gate has handled it. The
+//! compiler cannot tell whether that role is the right one.
 #![deny(clippy::wildcard_enum_match_arm)]
 
 mod changed_types;

@@ -50,6 +50,7 @@ fn is_body_running(at: &Situation<'_>) -> bool {
 fn before_entry(at: &Situation<'_>, state: &CatchUp, role: Role<'_>) -> Precondition {
     match role {
         Role::StartsAttempt { call, phase: Phase::Undo } => before_undo(at, state, call),
+        // All other rules are about the choices of the body.
         _ if !is_body_running(at) => Ok(()),
 
         // An effect that no unwind can remove must not follow effects that the lost execution has already undone.

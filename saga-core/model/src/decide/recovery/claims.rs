@@ -22,7 +22,7 @@ pub(crate) fn before_new_call(at: &Situation<'_>, step: &str) -> Precondition {
 pub(crate) fn before_attempt(at: &Situation<'_>, call: CallNumber) -> Precondition {
     let Some(step) = at.run.step(call) else { return Ok(()) };
     let is_dismissed = at.run.active_recovery().is_some_and(|state| state.has_dismissed(Concern::Claim));
-    if !at.run.is_only_doubted(call) || is_dismissed {
+    if !at.run.is_in_doubt_only_from_restore(call) || is_dismissed {
         return Ok(());
     }
     review_once_step(at, &step.step)

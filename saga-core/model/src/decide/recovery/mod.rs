@@ -15,6 +15,10 @@
 //! - a signal that is sent again counts as on time ([`signals`]);
 //! - a person checks the requests and choices that it made before it knew of the loss ([`unguarded`]).
 //!
+//! A run therefore completes without a review if each step can be repeated or looked up, checks confirm the effects that
+//! could have been undone, no other path could have left an effect, it sends no `once` step, and it did nothing unsafe
+//! before it knew of the loss.
+//!
 //! This file starts and ends a run's recovery. `gates::recovery` applies the rules above to each decision.
 
 pub(super) mod claims;

@@ -1,5 +1,7 @@
 //! Finds the effects that the lost execution may have had, and that this one may not repeat.
 //!
+//! The *lost execution* is what the run has done in the commits that a restore has erased.
+//!
 //! The saga's definition is a graph with a node for each place in the body that makes a call. The functions here start
 //! at the run's calls, follow that graph, and return the nodes with an effect. An empty set means that nothing is at risk.
 
@@ -140,7 +142,10 @@ fn last_common_call<'a>(at: &Situation<'a>, state: &CatchUp) -> CommonCall<'a> {
     CommonCall { nodes: NodeSet::one(0), unsuccessful_step: None }
 }
 
-/// Returns whether this is a child that other results may have led to its end, and so its parent to later effects.
+/// Returns whether this run is a child that may have completed in the lost period, although it is waiting now.
+///
+/// For example, a step may have failed then, and the body returns `Ok` early after that failure. The parent would have
+/// gone on to its next effects.
 pub(super) fn may_have_completed(at: &Situation<'_>, state: &CatchUp) -> bool {
     if at.run.parent.is_none() {
         return false;
@@ -148,7 +153,8 @@ pub(super) fn may_have_completed(at: &Situation<'_>, state: &CatchUp) -> bool {
     if has_other_values(at, state) {
         return true;
     }
-    let is_child_that_may_have_failed = |call| state.children.get(&call) == Some(&false);
+    let is_child_that_may_have_failed =
+        |call| state.children.get(&call).is_some_and(|has_only_waited| !has_only_waited);
     at.run.untrusted_results().iter().any(|call| can_complete_after_failure(at, *call))
         || at
             .run

@@ -8,7 +8,7 @@ use crate::run::CallNumber;
 /// Returns whether a step that only the recovery has put in doubt is looked up, although it is idempotent.
 pub(crate) fn needs_lookup(at: &Situation<'_>, call: CallNumber, contract: &StepContract) -> bool {
     let Some(state) = at.run.active_recovery() else { return false };
-    if !at.run.is_only_doubted(call) {
+    if !at.run.is_in_doubt_only_from_restore(call) {
         return false;
     }
     rules_out_an_unwind(contract) || may_overwrite(at, contract, || paths::has_other_values(at, state))

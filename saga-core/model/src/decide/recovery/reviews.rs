@@ -1,4 +1,7 @@
-//! The reviews of a recovering run.
+//! The reviews of a run that recovers after its store has lost commits.
+//!
+//! Each message is shown after "the store lost commits after 12:00:", with the start of the lost period. Words such as
+//! "since" and "then" refer to that time, and to what the run may have done in that period without a record.
 
 use super::Precondition;
 use crate::decide::{Next, Situation};

@@ -63,7 +63,8 @@ pub(crate) fn require_safe_undo_key(
         // The lost execution has undone its effect, and this one has created another. The service could take the undo
         // of that for a repetition of the first, and ignore it.
         None => {
-            let was_sent_after_the_loss = state.doubted.contains_key(&call) && !at.run.is_only_doubted(call);
+            let was_sent_after_the_loss =
+                state.doubted.contains_key(&call) && !at.run.is_in_doubt_only_from_restore(call);
             !contract.may_be_sent_again() && was_sent_after_the_loss
         }
     };

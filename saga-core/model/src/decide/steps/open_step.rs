@@ -84,7 +84,7 @@ fn after_lost_attempt(at: &Situation<'_>, call: CallNumber, step: &StepState, co
 fn after_check_found_nothing(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     // The store was restored, and the step was checked only because the lost commits may have sent it. This attempt is
     // not a retry.
-    if at.run.is_only_doubted(call) {
+    if at.run.is_in_doubt_only_from_restore(call) {
         return start(at, call, Phase::Forward, step);
     }
     if has_retry_budget(at, call, step, contract) {

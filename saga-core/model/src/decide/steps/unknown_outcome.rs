@@ -4,9 +4,13 @@
 //!
 //! 1. If the service has reported the request as in progress, retries go on asking for its result.
 //! 2. If the step declares [`OnUnknown::Review`], a review opens.
-//! 3. If the step has a check, that runs until it finds the effect, rules it out, or gives up.
+//! 3. If the step has a check, that runs until it finds the effect, rules it out, or gives up. Finding nothing rules the
+//!    effect out only if the check has started after the step's quiet time. The step is then sent again.
 //! 4. If the doubt remains, the step is undone as a precaution where that is safe, and otherwise a review opens. A
 //!    `no_undo` step without a check fails instead. [`give_up`] has the exact conditions.
+//!
+//! So a step in doubt is undone only if its undo is safe without an effect, its key has not expired, the service does
+//! not report it as pending, and the step is allowed to fail. That undo then waits for the step's quiet time.
 //!
 //! A check that finds the effect completes the step, and one that rules it out ends the doubt: see `outcome`.
 //! [`exhausted`] and [`fail`] end a step that is not in doubt, or no longer.
@@ -135,7 +139,7 @@ fn cause_outside_the_step(
         return Some(if has_key_expired(at, call, step, contract) { key_expired(failure) } else { failure.clone() });
     }
     // The store was restored, and the step is in doubt although it may never have been sent.
-    if at.run.is_only_doubted(call) {
+    if at.run.is_in_doubt_only_from_restore(call) {
         return Some(last_failure(step));
     }
     // A deploy has changed the step's input type, which prevents a retry or a reliable check. If the key has expired

@@ -66,7 +66,8 @@ fn is_too_late(at: &Situation<'_>, call: CallNumber, step: &StepState, expiry: T
     at.run.delayed_since(call).is_some_and(|since| since < expiry)
 }
 
-/// Retries a failed undo after its backoff, or opens a review if it was refused or has used up its attempts.
+/// Retries a failed undo after its backoff, or opens a review if it was refused or has used up its attempts. Under a
+/// circuit breaker, the failures of an outage use up none: see `attempts::breakers`.
 fn after_failed_undo(
     at: &Situation<'_>,
     call: CallNumber,
@@ -96,6 +97,7 @@ fn send_when_safe(at: &Situation<'_>, call: CallNumber, step: &StepState, contra
     // A booking times out, and its request is still on its way. An undo that arrived first would find nothing, and the
     // booking would stay. The undo therefore waits for the lease of a lost worker, and for the step's quiet time.
     after_lost_request(at, call, || {
+        // This is `None` if no request can change anything, for example because the step was confirmed under its key.
         let quiet_time = at.run.late_arrival(call, Phase::Forward, contract);
         at.not_before(quiet_time, || start(at, call, Phase::Undo, step))
     })

@@ -115,7 +115,7 @@ codes! {
     ErrAfterPivot = "err_after_pivot", reserved, "returns an error after its pivot",
         look_up: "the error, and the steps that are still to do",
         decide: "deploy a fix, and `retry`. Or settle the run by hand, and `abandon` it";
-    EffectLeftOver = "effect_left_over", reserved, "would complete with an effect that may not remain",
+    EffectLeftOver = "effect_left_over", reserved, "would complete with an effect that must not remain",
         look_up: "whether anything relies on that effect",
         decide: "`compensate` undoes only this effect. Marking it as applied keeps it";
     OnceConflict = "once_conflict", reserved, "was not sent, because another call holds its `once` claim",

@@ -14,7 +14,7 @@ pub enum Violation {
     UndoAfterPivot,
     /// The body returns an error after its pivot.
     ErrorAfterPivot,
-    /// The body succeeds, or starts its next turn, with an effect that may not remain.
+    /// The body succeeds, or starts its next turn, with an effect that must not remain.
     Leftover,
     /// Another call holds the `once` claim of a step.
     Duplicate,

@@ -49,7 +49,7 @@ pub(crate) struct CallRecord {
     pub(crate) undos_at_key_warning: Option<usize>,
     /// If the step was undone while the run went forward: the number of the first call that started after that.
     pub(crate) undone_before: Option<CallNumber>,
-    /// An operator's decision about the effect, if the body has succeeded although the effect may not remain.
+    /// An operator's decision about the effect, if the body has succeeded although the effect must not remain.
     pub(crate) leftover: Option<Leftover>,
 
     // `once`.

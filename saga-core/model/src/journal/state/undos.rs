@@ -1,7 +1,7 @@
 //! The undos that are due outside an unwind, and the effects that still stand.
 //!
 //! A run that goes forward undoes a step in three cases: the body calls `undo`, the step's call is withdrawn, or an
-//! operator chooses to undo a *leftover*. That is an effect that may not remain, although the body has succeeded.
+//! operator chooses to undo a *leftover*. That is an effect that must not remain, although the body has succeeded.
 
 use super::{CallState, Run, RunPhase, StepState, ValueKind};
 use crate::journal::entries::Reason;

@@ -1,7 +1,8 @@
 //! The wait of one attempt at a breaker that is not closed.
 //!
 //! The call joins the breaker's queue, and waits for a *pass*: the permission to send one attempt, either as a probe or
-//! because the service has recovered. If none comes within the breaker's `max_wait`, it opens a review.
+//! because the service has recovered. If none comes within the breaker's `max_wait`, it opens a review. That time
+//! counts from the call's first delay, the start of the outage or the end of a maintenance window, whichever is last.
 
 use super::failures::is_repeatable;
 use crate::contract::{Breaker, Class, StepContract};
@@ -53,7 +54,8 @@ impl HeldAttempt<'_> {
         let mut review_at = counts_from.plus(at.retries.max_wait(breaker));
 
         // A run was paused over the weekend, for example, and `max_wait` ran out meanwhile. It could not probe, so the
-        // service may have recovered long ago. It joins the queue again, and gets the time for one more probe.
+        // service may have recovered long ago. It joins the queue again, and gets the time for one more probe. That does
+        // not apply if only the call's own backoff has kept it waiting for so long.
         if !self.has_backoff_beyond(review_at) {
             if joined > review_at {
                 review_at = joined.plus(breaker.probe_interval + breaker.max_probe_interval());

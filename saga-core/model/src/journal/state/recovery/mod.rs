@@ -190,7 +190,7 @@ impl Run {
 /// The progress of a recovery.
 impl Run {
     /// Returns whether the step has not been sent since a recovery put it in doubt.
-    pub(crate) fn is_only_doubted(&self, call: CallNumber) -> bool {
+    pub(crate) fn is_in_doubt_only_from_restore(&self, call: CallNumber) -> bool {
         let Some(state) = self.active_recovery() else { return false };
         let Some((_, attempts_when_doubted)) = state.doubted.get(&call) else { return false };
         self.step(call).is_some_and(|step| step.forward.started == *attempts_when_doubted)
