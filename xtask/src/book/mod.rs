@@ -79,7 +79,8 @@ fn visit_pages(
     let book = workspace.root.join("book/src");
     let mut pages = chapters(&book)?;
     pages.extend(
-        ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "saga-sqlite/SCHEMA.md"].map(|page| workspace.root.join(page)),
+        ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md", "saga-sqlite/SCHEMA.md"]
+            .map(|page| workspace.root.join(page)),
     );
     let mut problems = check_layout(&book)?;
     for path in pages {
