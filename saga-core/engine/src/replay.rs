@@ -102,6 +102,8 @@ impl<S: SagaType> Replay<'_, S> {
         if known.version != run.version || known.fingerprint() == run.fingerprint {
             return replayed;
         }
+        // The run has this version but another fingerprint, so it may have started with older versions of the parts.
+        // Try each combination of those before reporting a mismatch.
         let explains = |parts| Self::replay_with(&run, parts).is_ok();
         if replayed.is_err() && !earlier_combinations(current, &S::SINCE).into_iter().any(explains) {
             return replayed;
@@ -169,11 +171,14 @@ fn earlier_combinations(current: PartVersions, body: &SinceCalls) -> Vec<PartVer
             all.extend(others.iter().map(lowered));
         }
     }
+    // The first combination is `current` itself.
     all.split_off(1)
 }
 
 /// Returns the numbers that `since` compares with the version of `part`. Unlike the guards of a revision, they include
 /// those that only choose a value.
+///
+/// `is_inside` is whether the nearest versioned part around `body` is `part`.
 fn since_numbers(body: &SinceCalls, part: &str, is_inside: bool) -> BTreeSet<u32> {
     if let Some((name, _, body)) = body.versioned {
         return since_numbers(body, part, name == part);

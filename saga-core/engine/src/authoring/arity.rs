@@ -2,6 +2,9 @@
 //!
 //! Separate methods are the cheapest for the user to compile. They also let the compiler name the user's function if
 //! its signature does not match. A module that invokes these macros must import the names that the methods use.
+//!
+//! The generated `Step::act` *offers* the step's function, check and undo to an `Attempt`, which picks the one that it
+//! needs. `made` is the step's output, which an undo receives.
 
 /// Invokes `$method!` once for each number of inputs from 0 to 12, with the matching name and the remaining tokens.
 macro_rules! by_number_of_inputs {

@@ -1,4 +1,7 @@
 //! The parts of an attempt's context that a client library needs, independent of the environment's type.
+//!
+//! A *form* is one spelling of an idempotency key: long, short or UUID. A *write* is a request that can have an effect.
+//! A *preset* configures the HTTP client for one provider. An error's *basis* says how far its class can be trusted.
 
 use super::extras::CheckpointType;
 use super::findings::Findings;
@@ -100,8 +103,9 @@ impl Requests {
         phase: Phase,
         forms: &AttemptForms,
     ) {
+        // Whether the step's author has read the service's own answer, such as a decline inside a `200 OK`.
         let mut is_explicit = basis == Basis::Answer;
-        // The response to another client shows only in the error's code.
+        // A step may use an SDK instead of our HTTP client. A conflict then shows only in the code of its error.
         if let Outcome::Failed(report, _) | Outcome::Deferred(report, ..) = outcome
             && report.class == Class::Unknown
         {
@@ -119,6 +123,8 @@ impl Requests {
                 Outcome::Failed(_, value) | Outcome::Deferred(_, value, _) => (true, value.clone()),
                 _ => (false, None),
             };
+            // Three findings override the outcome: a misuse of the client, an error inside a successful response that
+            // the function has not read, and a claim of "no effect" after a 404 or 410 that was not the service's own.
             let unread = log.unread_errors.drain(..).flatten().next().filter(|_| !has_failed);
             let claims_absence = matches!(outcome, Outcome::Undone | Outcome::Found(CheckResult::NotApplied));
             let unproven = log.foreign_not_found.take().filter(|_| claims_absence);
@@ -133,6 +139,7 @@ impl Requests {
             }
             log.findings.correct(outcome);
         }
+        // A transient or refused failure claims that there is no effect. Make it unknown if that is not proven.
         let (Outcome::Failed(report, _) | Outcome::Deferred(report, ..)) = outcome else { return };
         if self.is_lookup || report.class == Class::Unknown {
             return;
@@ -242,7 +249,7 @@ impl AttemptView<'_> {
         self.forms.first_write(service)
     }
 
-    /// Sets that write, for comparison with the one of a retry.
+    /// Records this attempt's first write to a service, for comparison with that of a retry.
     pub fn note_first_write(&self, write: FirstWrite) {
         self.forms.note_first_write(write);
     }
@@ -309,7 +316,7 @@ impl AttemptView<'_> {
         self.update_rejection();
     }
 
-    /// Records that such a request has failed without an effect.
+    /// Records that a request counted by `add_possible_effect` has failed without an effect.
     pub fn remove_possible_effect(&self) {
         self.requests.possible_effects.fetch_sub(1, Ordering::Relaxed);
         self.update_rejection();

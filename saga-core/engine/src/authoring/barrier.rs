@@ -10,8 +10,8 @@
 //! | undone | is refused | not applied | succeeds |
 //! | in doubt | is unknown | fails | is refused |
 //!
-//! A row is in doubt after a function has ended the transaction itself. Nothing in the last line resolves the
-//! unknown outcome, so a review opens.
+//! A row is in doubt after a function has ended the transaction itself, for example with `COMMIT`. Neither the step,
+//! its check nor its undo can then resolve the unknown outcome, so a review opens.
 //!
 //! "Not applied" is proof. An earlier attempt that has the lock must end before the check gets it. One that does not
 //! have it yet was either dropped by this worker, or has an older lease, whose epoch the check has raised in the row.
@@ -127,7 +127,7 @@ impl StoredOutput {
         Ok((payload, stored))
     }
 
-    /// The error is unknown, because the effect exists.
+    /// Decodes the stored output. A failure has the class `Unknown`, because the step has committed its effect.
     fn decode<S: Step>(&self, encoding: &Encoding) -> Result<(Payload, S::Output), FailureReport> {
         let plain = if self.is_encoded { encoding.decode_bytes(&self.bytes) } else { Ok(self.bytes.clone()) };
         let decoded = plain.map(Payload::from_bytes).and_then(|payload| Ok((payload.clone(), payload.read()?)));
@@ -235,7 +235,8 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
     pub async fn for_step(self) -> Result<Locked<S, T>, AttemptResult> {
         let (locked, row) = match self.locked.await {
             Ok(locked) => locked,
-            // An attempt that sent `COMMIT` and then lost its connection has left the engine without a doubt.
+            // The function of an earlier attempt sent `COMMIT` itself and then lost its connection, so the engine
+            // believes that it had no effect. The row is in doubt, so report an unknown outcome instead of a refusal.
             Err(report) if Code::of(&report) == Some(Code::TransactionEnded) => {
                 return Err(failure(FailureReport { class: Class::Unknown, ..report }));
             }

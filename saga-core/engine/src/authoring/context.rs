@@ -37,7 +37,8 @@ pub struct UndoCx<E = ()> {
     pub(super) attempt: AttemptCx,
     /// Shared with the context of a wrapped step.
     pub(super) requests: Arc<Requests>,
-    /// The keys of the step and of the undo, if another form has replaced the long one.
+    /// The keys of the step (index 0) and of the undo (index 1), if the call must use the short or the UUID form
+    /// instead of the long one. They are kept here so that `key()` can return a `&str`.
     replaced_keys: [OnceLock<Box<str>>; 2],
 }
 

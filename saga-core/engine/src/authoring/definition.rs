@@ -3,6 +3,9 @@
 //! Each constant costs the user compile time, so definitions are evaluated lazily, and the graph of a simple saga is
 //! not walked at all. The order rules restrict which steps may follow which, and are in `saga_model::definition`. A
 //! saga cannot break one if no step requires another and its only pivot, if any, comes last.
+//!
+//! An *outline* is a compact string that encodes a saga's graph or a step's contract. The *pivot* is the first
+//! irreversible step. A `Reading` is one analysis of a body's control flow, and a `Machine` decodes its outline.
 
 use super::await_point::{Site, SiteOn};
 use super::saga_type::{MachineOf, SagaType};
@@ -62,6 +65,8 @@ impl<R: Reading, const STATES: usize, const TRANSITIONS: usize> Read<R> for Mach
 }
 
 /// The order checks that `#[saga]` runs at each await point. They do nothing if the saga cannot break a rule.
+///
+/// The fields are the result of checking the rules (`None` skips all checks), and the source line of each node.
 #[derive(Debug, Clone, Copy)]
 pub struct Order(Option<&'static Checked>, &'static [u32]);
 
@@ -189,6 +194,8 @@ const fn cannot_be_broken(steps: &[&str], waits: &[NodeKind], outline: &str) -> 
     if !harmless {
         return false;
     }
+    // The loop reads each step's outline. Byte 0 is its class (`i` for irreversible), byte 2 is `-` unless it needs the
+    // full check, and the bytes from 3 on stand for its name.
     let (mut step, mut pivots) = (0, 0);
     while step < steps.len() {
         let [class, _, requires, name @ ..] = steps[step].as_bytes() else { return false };

@@ -1,4 +1,7 @@
 //! What a preset has read from the lookups of one attempt, and the results that this rules out.
+//!
+//! A *preset* configures the HTTP client for one provider. A *lookup* is a request without an effect. For example, a
+//! check returns `Applied` although the payment that it fetched was declined, so its result becomes `NotApplied`.
 
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
@@ -38,7 +41,7 @@ pub struct LaggingSearch {
 #[derive(Debug, Default)]
 pub struct Findings {
     payment: Option<SeenPayment>,
-    /// Such a search, unless a write or a reliable lookup has followed it.
+    /// A search that has not found the effect, unless a write or a reliable lookup has followed it.
     pub search: Option<LaggingSearch>,
 }
 

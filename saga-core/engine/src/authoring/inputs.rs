@@ -123,8 +123,9 @@ pub struct InputReader<'a> {
 /// What a reader collects about the values that it deserializes.
 #[derive(Debug, Clone, Copy)]
 enum Findings<'a> {
+    /// Each input by name, both as it was recorded and as the current type reads it.
     Values(&'a Mutex<Vec<(String, Reread)>>),
-    /// The first part that a type does not read.
+    /// The first stored value that the current type cannot deserialize, or the first field that it ignores.
     Unread(&'a OnceLock<Unread>),
 }
 
@@ -151,7 +152,8 @@ impl<'a> InputReader<'a> {
         reader.shapes.map_or_else(Vec::new, |shapes| std::mem::take(&mut shapes.lock()))
     }
 
-    /// Returns the values that `read` deserializes from these inputs, beside the recorded ones.
+    /// Returns each input both as it was recorded and as `read` deserializes it, so that inputs can be compared after a
+    /// deploy has changed their types. Returns `None` if they cannot be read.
     pub(super) fn reread(payload: &Payload, evidence: &Evidence, read: ReadAll) -> Option<Reread> {
         let values = Mutex::default();
         let reader = InputReader::new(RunId(uuid::Uuid::nil()), payload, evidence).ok()?;
@@ -168,7 +170,8 @@ impl<'a> InputReader<'a> {
         Some(Reread::named(values))
     }
 
-    /// Returns what `read` does not read of these inputs.
+    /// Returns the first input that `read` cannot deserialize, or the first stored field that it ignores, such as one
+    /// that a deploy has removed from a struct.
     pub(super) fn unread(payload: &Payload, evidence: &Evidence, read: ReadAll) -> Option<Unread> {
         let unread = OnceLock::new();
         let read = || {

@@ -28,10 +28,10 @@ pub struct Lent<T: ?Sized> {
     shape: ShapeOf,
 }
 
-/// Borrowed evidence.
+/// Borrowed evidence: a `&Done<S>`, which proves that the step `S` has completed. The string is the parameter's name.
 pub struct Needed<S>(&'static str, PhantomData<fn() -> S>);
 
-/// Consumed evidence.
+/// Consumed evidence: a `Done<S>` that is passed by value. The string is the parameter's name.
 pub struct Consumed<S>(&'static str, PhantomData<fn() -> S>);
 
 /// An input passed as a `&str`.

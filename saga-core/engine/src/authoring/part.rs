@@ -1,4 +1,7 @@
 //! The trait behind `#[part]`, and the definition of a body that calls parts. Used by generated code.
+//!
+//! A part's control flow is analysed twice. The *recorded* analysis yields the fingerprint, which is stored with each
+//! run. The *precise* one serves the compile-time rules about the order of steps.
 
 use super::definition::{Read, Reading};
 use super::identity::Identity;

@@ -1,4 +1,6 @@
 //! The future that a call of a part returns. Its type tells a body test which part a function is.
+//!
+//! A *body test* runs a saga's body without an engine. It can *stub* a part: supply its result instead of running it.
 
 use saga_model::exchange::{Exchange, Limit, RequestKind, Saga, WrittenInputs};
 use saga_model::payload::Payload;
@@ -52,14 +54,17 @@ impl<P, F: Future> Future for PartCall<P, F> {
     }
 }
 
+/// Returns the future that replaces the part's body, or `None` if the test has not stubbed the part.
 fn stub_of(exchange: &Exchange, part: TypeId) -> Option<StubFuture> {
     let delay = exchange.with_part_stubs(|stubs| stubs.delays.get(&part).copied())?;
     let exchange = exchange.clone();
     Some(Box::pin(async move {
         let waker = poll_fn(|context| Poll::Ready(context.waker().clone())).await;
+        // The stubbed part appears as a sleep, which gives it a call number and lets the test's delay pass.
         let call = exchange.ask(RequestKind::Sleep { limit: Limit::After(delay) }, &waker);
         exchange.with_part_stubs(|stubs| stubs.calls.insert(call, part));
         answered(&exchange, call).await;
+        // Then request the steps that the stub lists for this call, with empty inputs, and wait for all of them.
         let (payload, needs, consumes) = (Payload::from_bytes(*b"{}"), Vec::new(), Vec::new());
         let inputs = WrittenInputs { payload, needs, consumes, callee: None };
         let mut steps = Vec::new();

@@ -1,4 +1,8 @@
 //! Supports the generated code that never runs, and lets rustc find the outer variables that a block changes.
+//!
+//! A block may set an outer variable and then have its steps undone, but the variable keeps its value. To warn of that,
+//! the macros emit a copy of the block inside `if false`, and read `written().outlives_branch` for each variable. That
+//! field is deprecated in `Warning` and not in `Silent`, so rustc warns only about variables that may change.
 
 #![allow(missing_docs, reason = "only generated code uses these items")]
 

@@ -141,6 +141,7 @@ impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
     /// Returns the result of the only branch, after undoing its steps if it failed.
     pub fn undone_on_error(mut self) -> Wait<'a, Result<T, E>> {
         Box::pin(async move {
+            // `run_until` removes the winner's scope. Keep a copy, because here a failed winner is undone too.
             let scopes = self.scopes.clone();
             let Some(result) = self.run_until(1, |_| true).await else { return std::future::pending().await };
             if result.is_err() {

@@ -174,6 +174,8 @@ impl Reporter {
         state.version += 1;
         state.has_reported = true;
         change(&mut state);
+        // A writer that already waits to store earlier progress picks this report up too. Wake it only if it is idle,
+        // or if a checkpoint shortens its wait.
         if was_stored || state.is_saving() {
             self.changed.notify_one();
         }
@@ -219,8 +221,9 @@ impl Reporter {
 
     /// Completes when the attempt has reported nothing for the time of its heartbeat.
     ///
-    /// An outage of the store is not the step's silence. The time in which a checkpoint is being stored does not count.
-    /// Nor is an attempt polled while its run commits the outcome of another branch, so this counts ticks, not time.
+    /// An outage of the store must not time a step out, so the time in which a checkpoint is being stored does not
+    /// count. An attempt is also not polled while its run commits the outcome of another branch. This therefore counts
+    /// ticks, which stop during such a pause, instead of elapsed time.
     pub(crate) async fn silence(&self, heartbeat: Duration) {
         let mut silent_ticks = 0;
         while silent_ticks < TICKS {

@@ -9,7 +9,7 @@ use saga_model::exchange::{Basis, Failure, FailureReport};
 use std::error::Error;
 use std::ops::Deref;
 
-/// Returns the failure that an error is, if it has a type that the engine cannot name.
+/// Recognizes an error type that this crate cannot name, such as `HttpFailure`, and converts it with its class.
 pub type Downcast = fn(&(dyn Error + 'static)) -> Option<PlainFailure>;
 
 /// The form of an error that is stored as it is.

@@ -4,6 +4,8 @@
 //! parameters is returned unchanged, which keeps the compiler's coercions and its messages about their types.
 //!
 //! `Head` is a tuple of the context and any transaction, and `Inputs` a tuple of the step's inputs.
+//!
+//! `Form` is an inferred marker for the parameters that the function takes. It keeps the impls from overlapping.
 
 /// The form of a function that takes only the context and any transaction.
 #[derive(Debug)]

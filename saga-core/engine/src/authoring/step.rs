@@ -66,7 +66,7 @@ pub type AttemptEnd = Result<AttemptResult, DecodeError>;
 pub struct AttemptResult {
     /// The result of the step, check or undo.
     pub outcome: Outcome,
-    /// Who has chosen the code of its failure.
+    /// Whether the engine or the application chose the error code of a failure.
     pub author: Author,
     /// Commits the open transaction of a transactional step. Dropping it rolls back.
     pub commit: Option<Commit>,

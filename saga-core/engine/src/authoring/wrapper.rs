@@ -43,7 +43,8 @@ impl<S: Step> Attempt<'_, S> {
     }
 }
 
-/// The type `Result<T, E>`, whose output `Own` is therefore a `T`.
+/// Holds only if the wrapper's result is `Result<T, E>`, that of the wrapped step. It lets the wrapper's output `Own`
+/// be passed to the wrapped undo as a `T`.
 #[diagnostic::on_unimplemented(
     message = "a wrapper returns the same types as the wrapped step",
     label = "this step returns `Result<{T}, {E}>`"

@@ -1,6 +1,9 @@
 //! Reads the descriptions that workers have stored: for the owner of a new run, and to reject an unfit signal early.
 //!
 //! Nothing is rejected because of a cached description, or because there is none.
+//!
+//! A *description* is a worker's record of a saga version, with its configured owner and the JSON shapes of its
+//! signals.
 
 use super::error::ClientError;
 use crate::sync::Mutex;
@@ -59,7 +62,9 @@ pub(crate) fn check_signal(
         None => format!("the run uses `{saga}` version {version}, which does not wait for this signal"),
         Some(shape) => {
             let Some(json) = payload.plain().ok().filter(|json| shape.misfit(json).is_err()) else { return Ok(()) };
-            // Released programs rely on a new variant of a tagged enum waiting in the inbox for newer workers.
+            // A sender may be deployed before the workers, and send a new variant of a tagged enum. Released programs
+            // rely on that signal waiting in the inbox for newer workers, so reject only what a relaxed shape rejects
+            // too.
             let mut shape = shape.clone();
             shape.relax();
             let Some(reason) = shape.refusal(json, "it") else { return Ok(()) };

@@ -42,8 +42,8 @@ impl Client {
         Ok(())
     }
 
-    /// Wakes the waiting runs that have changed since the start of this period. Each may be on another path than it was
-    /// before the restore, and could otherwise wait forever without telling a person.
+    /// Wakes the waiting runs that may have progressed during `lost`, the period whose commits a restore of the store
+    /// has lost. Such a run may now wait for something that has already happened, without ever telling a person.
     #[doc(hidden)]
     pub async fn wake_changed_runs(&self, lost: LostPeriod) -> Result<(), ClientError> {
         let has_changed = |row: &RunRow| lost.may_have_continued(row.created, row.updated);
@@ -84,6 +84,7 @@ impl Client {
         let pending = self.directives(id).await?;
         let run = self.inspect(id).await?;
         let mut active: Vec<PauseCause> = run.active_pauses().map(|pause| pause.cause).collect();
+        // `known` also has the pauses that have ended, so that a late `PauseWithFamily` does not start one again.
         let mut known: Vec<PauseCause> = run.pauses().iter().map(|pause| pause.cause).collect();
         let is_pending = |item: &u64| run.ended().is_none() && !run.inbox_taken.contains(item);
         for (item, directive) in pending.into_iter().filter(|(item, _)| is_pending(item)) {

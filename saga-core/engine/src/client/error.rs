@@ -54,7 +54,7 @@ pub enum ClientError {
         /// A description of the mismatch, including the form that the workers expect.
         why: String,
     },
-    /// The saga or signal is a namesake of the one that the engine has.
+    /// The saga or signal has the same name as one that the engine has, but is another Rust type.
     #[error(transparent)]
     NameClash(#[from] crate::authoring::NameClash),
     /// Never returned. It remains for the programs that match on it.

@@ -110,6 +110,7 @@ impl UntypedHandle {
             let client = &self.client;
             // Breadth first. `rows` and `parents` also hold the runs that have no node yet.
             let mut rows = vec![self.row().await?];
+            // `parents[i]` is the index of the parent of run `i`. The root's entry is a placeholder.
             let mut parents = vec![0];
             let mut nodes = Vec::new();
             let mut context = None;
@@ -134,7 +135,8 @@ impl UntypedHandle {
                     nodes.push(node);
                 }
             }
-            // A node comes after its parent, so the last one always has all its children.
+            // Build the tree by moving each node into its parent, from the back. A node comes after its parent, so the
+            // last one always has all its children.
             while nodes.len() > 1
                 && let (Some(node), Some(parent)) = (nodes.pop(), parents.pop())
             {

@@ -40,6 +40,7 @@ impl StartRequest {
         first_turn: Option<&Run>,
         encoding: &Encoding,
     ) -> Result<Ignored, ClientError> {
+        // `input` and `start_time` are `true` if that part of the request differs from the existing run.
         let input = match beginning(run, entries, encoding) {
             Ok(existing) => !self.has_same_input(first_turn.unwrap_or(&existing)),
             // The caller accepts any input, so one that cannot be compared is no reason to fail.
@@ -111,6 +112,8 @@ impl Client {
         result: Result<Box<RunRow>, Refused>,
         request: &StartRequest,
     ) -> Result<UntypedHandle, ClientError> {
+        // The store has compared the digests of the inputs. That is not enough with a codec, which leaves it no digest,
+        // or with `or_existing`, whose caller is told what differs.
         let store_decides = !request.or_existing && !self.encoding().has_codec();
         let has_other_digest = matches!(result, Err(Refused::KeyTaken { other: "input", .. }));
         let row = match result {

@@ -1,4 +1,7 @@
 //! Reads the state that a run published with `publish_state`, and its answers to requests, from the journal.
+//!
+//! A *request* is a signal that the body answers. A *turn* is one run of an endless saga. A request that a turn has not
+//! read passes to the next turn, and keeps its inbox number.
 
 use super::Client;
 use super::error::{ClientError, ClientFuture};
@@ -83,6 +86,8 @@ impl UntypedHandle {
     }
 
     /// Waits for the answer to the request with this number in the inbox of `run`.
+    ///
+    /// Set `may_be_old` if the request has a deduplication ID, because an earlier turn may then have received it.
     pub fn answer_of(
         &self,
         request: &'static str,
@@ -193,6 +198,7 @@ struct RequestTracker {
     answer: Option<(CallNumber, Payload)>,
     /// The first event after which this run cannot answer.
     end: Option<RequestResult>,
+    /// The sequence number of the last journal entry that was read.
     read: u64,
 }
 

@@ -166,7 +166,7 @@ pub struct UntypedStart {
     pub(crate) inputs: Result<Payload, EncodeError>,
     /// Whether the caller accepts an existing run that differs from this start.
     pub(crate) or_existing: bool,
-    /// The seed from which the key derives the ID.
+    /// The store's seed, from which the run's ID is derived together with its key.
     seed: Option<Uuid>,
 }
 
@@ -200,7 +200,8 @@ impl UntypedStart {
         UntypedStart { or_existing, ..self }
     }
 
-    /// Takes the owner from the client's engine. Fails if it would execute this start with the code of a namesake.
+    /// Takes the owner from the client's engine, or prepares to look it up if that engine lacks the saga. Fails if the
+    /// engine has registered another Rust type for this definition, because it would run that type's code.
     pub(crate) fn on(mut self, client: &Client) -> Result<UntypedStart, ClientError> {
         let sagas = &client.local_sagas;
         let wanted = (&self.row.saga, self.row.version);

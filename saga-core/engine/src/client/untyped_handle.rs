@@ -1,6 +1,8 @@
 //! The part of a [`Handle`](crate::Handle) that does not depend on the types of its saga.
 //!
 //! The futures are boxed so that they are compiled once in this crate, instead of for each saga of each program.
+//!
+//! An endless saga is a chain of runs, its *turns*, each of which passes the key to the next. A handle follows the key.
 
 use super::Client;
 use super::deduplication::Message;
@@ -114,6 +116,8 @@ impl Client {
     #[doc(hidden)]
     pub async fn first_turn_of(&self, run: RunId) -> Result<Option<RunId>, ClientError> {
         let encoding = self.encoding().clone().lenient();
+        // Read the second and third entries. A later turn has `TurnBegan` there, and then `FirstTurn` unless an earlier
+        // release wrote it. Any other run is its own first turn.
         let stored = self.store.journal(run, 1, 2).await?;
         Ok(match &stored[..] {
             [_, third] if let Ok(Entry::FirstTurn { run: first, .. }) = codec::decode(third, &encoding) => Some(first),
@@ -210,6 +214,7 @@ impl UntypedHandle {
                     }
                     None => {}
                 }
+                // No readable end has arrived, so the next iteration reads the run's row.
                 needs_row = true;
             }
         })
@@ -226,8 +231,9 @@ impl UntypedHandle {
     pub(crate) async fn row(&self) -> Result<RunRow, ClientError> {
         let store = &self.client.store;
         let own = store.run(self.run).await?;
-        // This purged run can have later turns only if a newer version made the saga endless. Use the run that now
-        // has the key only if its journal names this run as the first turn.
+        // The run was purged, and this program's saga is not endless. Another run with its key is then a later turn
+        // only if a newer version made the saga endless. Accept that run only if its journal names ours as the first
+        // turn.
         let needs_proof = own.is_none() && !self.saga.is_endless();
         let row = match own {
             Some(row) if row.key == self.key => Some(row),

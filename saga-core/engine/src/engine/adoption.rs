@@ -273,6 +273,7 @@ impl UntypedAdoption {
         let new = prepared.new;
         let mut inputs = prepared.run.inputs;
         let id = new.run;
+        // Run the body in a sandbox: an engine on a memory store, whose steps return their evidence.
         let store = Arc::new(MemoryStore::new());
         let remaining = Arc::new(Mutex::new(VecDeque::from(known.clone())));
         let sandbox =
@@ -284,6 +285,7 @@ impl UntypedAdoption {
         }
         let entries = await_replay(&*store, id, &known, signals.len()).await;
         sandbox.stop(Duration::ZERO).await;
+        // Copy the sandbox's journal up to the end of the evidence, with the keys that the other system used.
         let encoding = engine.client.encoding();
         let mut adopted: Option<Run> = None;
         let mut encoded = Vec::new();
@@ -294,7 +296,7 @@ impl UntypedAdoption {
         for (at, mut entry) in entries? {
             is_past_evidence |= match &entry {
                 Entry::StepIntended { child, .. } => child.is_some() || remaining.len() == 0,
-                // A worker takes the claims of the adopted effects, and then ends the run.
+                // If the saga has `once` steps, leave its end to a worker, which first claims their business keys.
                 Entry::Ended { .. } => has_once,
                 other => matches!(other, Entry::BeganAgain { .. } | Entry::Detached { .. }),
             };
@@ -322,6 +324,7 @@ impl UntypedAdoption {
             }
             encoded.push(codec::encode(&mut entry, adopted.as_ref(), encoding).map_err(ClientError::Journal)?);
         }
+        // Every step and signal that the caller described must be in the copy.
         if let Some(unused) = remaining.next().map(|known| known.step).or(signals.get(received).map(|(name, _)| *name))
         {
             return Err(ClientError::Journal(format!(

@@ -38,7 +38,7 @@ pub enum BuildError {
         /// The version that both bodies declare.
         version: u32,
     },
-    /// A saga has two steps or signals of one name, or starts a namesake of a registered saga.
+    /// A saga has two steps or signals of one name, or starts a saga that shares its name with another registered one.
     #[error(transparent)]
     NameClash(#[from] NameClash),
     /// Never returned. It remains for the programs that match on it.
@@ -130,8 +130,9 @@ fn budget_advice(step: Option<&str>) -> String {
     }
 }
 
-/// The ends of the messages of released variants, which cannot take a new field. The key has the address of the error's
-/// `saga`, so that the errors of two engines in one process stay apart.
+/// Extra text for the messages of `ChangedDefinition` and `RegisteredTwice`. A new field in those variants would break
+/// released programs, so the text is kept here. The key is the address of the error's `saga` string and the version, so
+/// that the errors of two engines in one process stay apart.
 static DETAILS: Mutex<BTreeMap<(usize, u32), String>> = Mutex::new(BTreeMap::new());
 
 /// The Rust types for the message of `ChildMissing`, which is released too, by parent, child and version.

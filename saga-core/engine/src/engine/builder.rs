@@ -57,10 +57,13 @@ pub struct EngineBuilder<P> {
     /// `None` if a test only reads the declarations.
     environment: Option<Arc<P>>,
     registry: Registry,
+    /// A saga that was registered twice with different bodies, and the Rust paths of both. The start reports it.
     duplicate: Option<(&'static Definition, [&'static str; 2])>,
-    /// The sagas that are registered at the start, unless another saga executes their runs.
+    /// The children and detached sagas from `saga_with_children`. Each is registered when the engine starts, unless a
+    /// registered saga already executes its runs.
     descendants: Vec<RegisteredSaga>,
     overrides: Overrides,
+    /// An invalid override. The start reports it.
     rejected: Option<Rejected>,
     settings: Settings,
     has_selected_defaults: bool,
@@ -299,7 +302,8 @@ impl EngineBuilder<()> {
         if other_fingerprints.iter().any(|open| *open > 0)
             && let Some(conflict) = others.conflict(reader, &self.registry).await?
         {
-            // While no worker runs, starts use the definitions of the last one. This worker never ran.
+            // While no worker runs, new runs get the definitions of the worker that enrolled last. This one will never
+            // run, so clear its definitions before it leaves.
             self.store.enroll(&worker, Vec::new(), self.settings.lease).await?;
             self.store.leave(&worker).await?;
             return Err(BuildError::changed_definition(conflict));
@@ -321,6 +325,7 @@ impl EngineBuilder<()> {
     }
 
     async fn check_and_build(mut self) -> Result<(Worker, Client, Option<Notifications>), BuildError> {
+        // Validate the configuration, and check that the store has the capabilities that the sagas need.
         if self.profile.validates_settings {
             validate_settings(&self.settings)?;
         }
@@ -352,6 +357,7 @@ impl EngineBuilder<()> {
         if self.profile.logs_advice {
             once_keys::warn_of_shared_names(&self.registry);
         }
+        // Register the worker and its sagas in the store.
         let worker = self.enroll().await?;
         // Descriptions let tools display a saga without its code.
         if self.profile.stores_descriptions {
@@ -370,6 +376,7 @@ impl EngineBuilder<()> {
             warn!("{warning}");
         }
         self.remember_purged_keys().await?;
+        // Load the stored state that the worker needs before it claims a run.
         let now = self.store.now().await?;
         let paused = PausedSagas::default();
         paused.replace(self.store.paused().await?);
@@ -393,6 +400,7 @@ impl EngineBuilder<()> {
         };
         let has_fixed_store_id = !self.profile.creates_store_id && self.random.derives_ids();
         let store_id = if has_fixed_store_id { OnceCell::from(uuid::Uuid::nil()) } else { OnceCell::new() };
+        // Assemble the worker, and a client that shares its writer and leases.
         let shared = Arc::new(Shared {
             writer: Writer::start(self.store.clone()),
             incidents: LocalIncidents::new(self.store.clone()),

@@ -152,7 +152,8 @@ impl<'a> UntypedEngine<'a> {
         // Duplicates of a start share a derived ID, so none may hold a lease under it before the store has chosen one.
         let is_derived = options.key.is_some() && client.id_seed.lock().is_some();
         let registered = shared.registry.get(definition);
-        // A recovery holds the `once` steps of new runs too. The worker reads it before it loads an enqueued run.
+        // After a restore of the store, a recovery holds back the `once` steps of new runs too. If this worker is
+        // overdue to check for one, enqueue the run: the worker checks before it loads an enqueued run.
         let may_miss_recovery =
             registered.as_ref().is_some_and(|saga| !saga.once.is_empty()) && shared.losses.is_overdue();
         let must_enqueue = is_limited

@@ -1,5 +1,8 @@
 //! Checks the `once` keys when a worker starts.
 //!
+//! A step with `once(name = value)` takes effect once for each value, such as an order ID. Its `once` *key* is a digest
+//! of that value, and a *claim* is the stored record that a run has taken the key.
+//!
 //! Earlier claims do not cover a key that a deploy has changed, so an effect could be repeated. The worker computes the
 //! keys of the latest claims again. If one differs, the step's next effect opens a non-blocking review: a worker can
 //! open reviews only for the runs that it holds.
@@ -26,7 +29,8 @@ fn current_steps(saga: &RegisteredSaga) -> Vec<&'static str> {
     saga.once.iter().copied().filter(|step| !revision.is_retired(step, Some(saga.row.version))).collect()
 }
 
-/// Logs one line for each name that several steps get from the short form, which reads as if each had its own key.
+/// Warns of each name that several steps get from the short form `once(input)`. Two steps with `once(order)` look as if
+/// each had its own key, but they share one, so only one of them is sent for an order.
 pub(crate) fn warn_of_shared_names(registry: &Registry) {
     let mut steps_by_name: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for saga in registry.latest_versions().into_iter().filter(|saga| !saga.once.is_empty()) {
@@ -56,7 +60,10 @@ pub(crate) async fn find_changes(shared: &Shared) {
     }
 }
 
+/// Recomputes the keys that the saga's latest runs have claimed, and warns of each step whose key has changed. Also
+/// warns if an ended run has an effect without a claim.
 async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError> {
+    // A step leaves this set at its first mismatch, so that it is reported at most once.
     let mut unchanged = BTreeSet::from_iter(saga.once.iter().copied());
     let mut unclaimed = None;
     let current = current_steps(saga);

@@ -1,5 +1,8 @@
 //! Keeps the form of a call's key the same across attempts, whatever form a later release asks for.
 //!
+//! A *form* is one spelling of an idempotency key: long (`run:call:step`), short (base32) or UUID. A *write* is an HTTP
+//! request that can have an effect. A *register* is a named value in the store that all workers share.
+//!
 //! A charge sends its key in the long form, and times out. A deploy then switches the client to UUIDs. The service
 //! would take the retry's UUID for a new key and charge again, so the retry gets the long form. So do the check and the
 //! undo.
@@ -61,7 +64,7 @@ pub(crate) struct AttemptForms {
 #[derive(Debug, Default)]
 struct CurrentUse {
     used: UsedForms,
-    /// The requested forms that were replaced, each with its replacement.
+    /// The forms that were replaced, as `((use, requested form), chosen form)`.
     replaced: Vec<((KeyUse, KeyForm), KeyForm)>,
     /// The first writes that the attempt's register holds.
     written_ahead: Vec<FirstWrite>,
@@ -91,9 +94,10 @@ impl AttemptForms {
         let has_lost_attempt = || run.step(call).is_some_and(|step| step.forward.lost > 0);
         let has_unanswered_request = is_in_doubt && (!has_unrelated_conflict || has_lost_attempt());
 
-        // Its retry then times out, so the next 409 may be about that retry. This attempt therefore starts by marking
-        // the conflict as outdated, which is recorded only if its outcome is unknown, and not another conflict. But a
-        // request that is in progress stays so: a timeout or a server error says nothing about it.
+        // A step gets a 409, and its retry times out, so the next 409 may be about that retry. The attempt therefore
+        // starts by marking the earlier conflict as outdated. The mark is recorded only if the outcome is unknown and
+        // no new conflict has replaced it. A request that is reported in progress is not marked: a timeout or a server
+        // error says nothing about it.
         let outdates_conflict = is_step && earlier.conflict.is_some() && !run.is_reported_in_progress(call);
         let mut current = CurrentUse::default();
         if outdates_conflict {
@@ -171,14 +175,14 @@ impl AttemptForms {
         form
     }
 
-    /// Returns whether the forms in a request matter. Those of a step's write are recorded. Those of any request of a
-    /// check or an undo are compared with them.
+    /// Returns whether a request must pass through `send`. A step's writes must, so that their forms are recorded.
+    /// Every request of a check or an undo must if the step has sent a form to compare it with.
     pub(crate) fn concerns(&self, has_effect: bool) -> bool {
         if self.is_check_or_undo() { self.sent_earlier != FormSet::default() } else { has_effect }
     }
 
-    /// Records the forms of the step's key in such a request. Returns `false` if the request must not be sent, because
-    /// the service knows the effect only by other forms.
+    /// Records the forms of the step's key in a request that `concerns` has selected. Returns `false` if the request
+    /// must not be sent, because the service knows the effect only by other forms.
     ///
     /// [`AttemptForms::choose`] cannot always prevent that. If a step logs the long key and sends a UUID, both count as
     /// used, so its undo gets the long key if it asks for that.

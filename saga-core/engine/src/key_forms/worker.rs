@@ -2,6 +2,9 @@
 //!
 //! If a worker dies during an attempt, its successor reads here in which form that worker sends the step's keys. All
 //! calls of a step share the record, so it is rarely written.
+//!
+//! A *form* is one spelling of an idempotency key: long (`run:call:step`), short (base32) or UUID. A service takes
+//! another form for another key. A *register* is a named value in the store that all workers share.
 
 use super::in_own_task;
 use crate::sync::Mutex;
@@ -24,6 +27,7 @@ type Workers = Vec<(String, UsedForms)>;
 pub(crate) struct WorkerForms {
     store: Arc<dyn Store>,
     worker: WorkerId,
+    /// A copy of this worker's entries in the registers, by step name and phase.
     stored: Mutex<HashMap<(&'static str, Phase), UsedForms>>,
     /// Lets a burst of first attempts share one write.
     writing: tokio::sync::Mutex<()>,
@@ -78,8 +82,9 @@ impl WorkerForms {
     /// Returns all of this worker's forms for the step, or `None` if `used` adds nothing to the stored ones.
     fn updated_forms(&self, step: &'static str, phase: Phase, used: &UsedForms) -> Option<UsedForms> {
         let stored = self.stored.lock().get(&(step, phase)).cloned().unwrap_or_default();
-        // A step may alternate between two headers at one service. The second union keeps the stored one, so that such
-        // a step does not keep rewriting its register.
+        // A step may send its key to one service in one header for some calls, and in another header for others.
+        // `union` keeps one first write per service, that of its argument, so each such call would rewrite the
+        // register. The first union therefore adds what is new, and the second restores the stored first writes.
         let all = stored.union(used).union(&stored);
         if all == stored { None } else { Some(all) }
     }

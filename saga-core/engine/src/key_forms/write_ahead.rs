@@ -4,6 +4,9 @@
 //! the key. Each attempt has its own register, which is removed once the journal has the attempt's end.
 //!
 //! The attempt's progress is in another register with the same life cycle.
+//!
+//! A *first write* is an attempt's first request with an effect to one service. A *register* is a named string in the
+//! store, updated by compare-and-swap.
 
 use saga_model::decide::AttemptStart;
 use saga_model::key::UsedForms;

@@ -1,4 +1,7 @@
 //! Converts entries and inbox items to and from their stored form, and loads runs from their journals.
+//!
+//! A step's inputs may repeat a large payload of an earlier entry. They are then stored in *pieces*, which refer to
+//! that payload instead of copying it.
 
 use crate::encoding::Encoding;
 use saga_model::decide::directive::Directive;

@@ -1,4 +1,7 @@
 //! Group commit: batches the writes of all runs, so that they share the store's wait for the disk.
+//!
+//! In a *direct claim*, a worker leases the runs that a write starts or sends a message to in that write's own commit,
+//! instead of finding them at its next poll.
 
 use saga_store::backend::{Operation, Outcome};
 use saga_store::group_commit::{CommitQueue, Committer, Grouping};
@@ -140,6 +143,7 @@ async fn commit_all(store: Arc<dyn Store>, first: Committer<Job>) {
     let mut next = Some(first);
     while let Some(committer) = next {
         let (writes, replies): (Vec<Operation>, Vec<Reply>) = committer.group();
+        // A run that is alone has no others to wait for, so it skips `gather` below.
         let is_single = writes.len() == 1;
         if !writes.is_empty() {
             commit(&*store, writes, replies).await;

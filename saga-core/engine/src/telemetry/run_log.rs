@@ -111,6 +111,8 @@ impl Attempt<'_> {
         self.run.step(self.call).map_or("", |step| &step.step)
     }
 
+    /// Returns the number of this attempt. If the same commit starts the next one, `run` already counts that one, so
+    /// the number is taken from its entry instead.
     fn number(&self) -> u32 {
         let next = self.later.iter().find_map(|entry| match entry {
             Entry::AttemptStarted { call, phase, attempt, .. } if (*call, *phase) == (self.call, self.phase) => {

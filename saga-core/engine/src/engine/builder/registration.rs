@@ -59,7 +59,7 @@ impl<P> EngineBuilder<P> {
     #[doc(hidden)]
     pub fn add_descendant<S: RunsOn<P> + ChildrenRunOn<P>>(&mut self) {
         let saga = RegisteredSaga::of::<S, P>(self.environment.as_ref());
-        // `check_names` reports a namesake that this skips.
+        // This also skips another Rust type with the same name, version and fingerprint. `check_names` reports it.
         if self.descendants.iter().all(|known| known.row != saga.row) {
             self.descendants.push(saga);
             S::add_children(self);
@@ -106,6 +106,7 @@ impl EngineBuilder<()> {
     }
 
     pub(super) fn register_descendants(&mut self) {
+        // Register only the descendants that a registered saga starts. Each one that is added may start further ones.
         let mut unserved = std::mem::take(&mut self.descendants);
         unserved.retain(|saga| self.registry.get(&saga.row).is_none());
         while let Some(index) = unserved.iter().position(|saga| self.starts(&saga.row)) {
