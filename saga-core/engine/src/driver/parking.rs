@@ -27,7 +27,7 @@ impl RunDriver {
         Err(Stop::Parked)
     }
 
-    /// Sets the run's status if it is suspended until a request's quiet time.
+    /// Explains the wait in the run's status if `until` is the time up to which an unanswered request may still arrive.
     fn explain_late_request(&mut self, until: Option<Timestamp>) {
         let Some(until) = until else { return };
         if self.run.late_arrivals(self.registered.definition).any(|(_, quiet_time)| quiet_time == until) {
@@ -52,8 +52,9 @@ impl RunDriver {
     }
 
     /// Returns the time after which a run checks its queue without being woken, in case its place was deleted by hand.
-    /// It doubles each time, so a long wait has few checks.
     pub(super) fn last_resort(&self, shared: &Shared) -> Duration {
+        // The delay is as long as the run has waited since its last journal entry, so the total wait at least doubles
+        // with each check. For example, a run checks after 1, 2, 4 and 8 hours, ignoring jitter.
         let waited = shared.clock.now().since(self.run.updated);
         let recheck = waited.max(shared.profile.min_queue_recheck);
         if shared.profile.spreads_queue_rechecks { recheck.mul_f64(1.0 + shared.random.jitter()) } else { recheck }

@@ -15,6 +15,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 
+/// The body's serialized output, or its serialized error with the message. The outer error is a failed conversion.
 type Returned = Result<Result<Payload, (Payload, String)>, PayloadFailure>;
 
 /// A failure to deserialize the body's inputs or to serialize its output.

@@ -1,4 +1,7 @@
 //! A worker's view of its circuit breakers, and the place of a run in a breaker's queue.
+//!
+//! An *outage* is the state of a breaker that is not closed, and its *trigger* is the failure that opened it. A *pass*
+//! lets one call through, and a *probe* is a call that tests whether the service is back.
 
 use super::queue_place::QueuePlace;
 use crate::sync::Mutex;
@@ -76,7 +79,8 @@ impl LocalBreaker {
 
     pub(crate) fn add_answer(&self, started: Timestamp, phase: Phase) {
         let mut state = self.state.lock();
-        // Lookups often work while writes fail, and each failed write leads to one.
+        // A successful check does not reset the count. A service often answers lookups while its writes fail, and each
+        // failed write leads to a check, so the count would never reach the threshold.
         if phase != Phase::Check {
             state.failures = 0;
         }

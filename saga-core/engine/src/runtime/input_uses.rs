@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 /// The parameters that reach nothing but inputs of steps, as `#[saga]` found them. See `SagaType::INPUT_USES`.
 #[derive(Clone, Copy)]
 pub(super) struct InputUses {
+    /// Each parameter's name, with its uses. A use is an index into `steps`, and a position among that step's inputs.
     pub(super) parameters: &'static [(&'static str, &'static [(usize, usize)])],
     pub(super) steps: Chain<NodeKind>,
 }

@@ -2,6 +2,8 @@
 //!
 //! A lease is timed on the process's monotonic clock, starting before the request that acquired it. It therefore
 //! expires in this process before it expires in the store.
+//!
+//! A lease's *fence* is a number that grows with each claim of the run. The store refuses a write with an older one.
 
 use super::slots::Slot;
 use crate::sync::Mutex;
@@ -265,6 +267,7 @@ impl HeldLeases {
                         lease.changed.notify_one();
                     }
                 }
+                // The lease existed before the renewal was requested, and the store no longer lists it, so it is lost.
                 None if lease.confirmed_before(requested_at) => {
                     lease.lost.store(true, Ordering::Release);
                     lease.changed.notify_one();

@@ -2,6 +2,9 @@
 //!
 //! `worker/limits` decides how many attempts the worker may admit. While a limit is far from exhausted, it also reserves
 //! *spare* permits, which admit an attempt without a write. They count as admitted attempts that are not sent yet.
+//!
+//! An *exchange* reports the queue's usage to the store and takes free capacity. The *stored queue* holds the runs that
+//! have released their lease to wait.
 
 use super::leases::HeldLease;
 use crate::sync::Mutex;
@@ -159,7 +162,8 @@ impl State {
         self.waiting.range(..Position::first_of(Rank::Forward(Priority::High))).count()
     }
 
-    /// Removes the attempt that is next, and returns its lease.
+    /// Removes the attempt that is next, and returns its lease. The outer `None` means that nothing waits, and the
+    /// inner one that the attempt belongs to a run in the stored queue.
     fn pop_next(&mut self) -> Option<Option<Arc<HeldLease>>> {
         let mut next = *self.waiting.first_key_value()?.0;
         self.turn += 1;
@@ -305,6 +309,7 @@ impl Queue {
         while state.sent.pop_front_if(|(until, _)| *until <= now).is_some() {}
         let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
         let sent = state.sent.len();
+        // Report the sent attempts in at most `MAX_EXPIRIES` groups. Each group expires with its last attempt.
         let group = state.sent.len().div_ceil(MAX_EXPIRIES).max(1);
         let expiry = |first: usize| {
             let size = group.min(sent - first);
@@ -335,6 +340,7 @@ impl Queue {
         state.confirmed = Some(snapshot.taken_at);
         for admitted in 0..attempts + state.spares {
             let Some(run) = state.pop_next() else { break };
+            // Once the granted permits are used up, each further attempt takes a spare one.
             state.spares -= u32::from(admitted >= attempts);
             state.under_way += 1;
             state.unsent += 1;

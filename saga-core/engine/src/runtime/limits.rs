@@ -98,6 +98,7 @@ impl Limits {
     /// Closes a queue unless anyone but the caller holds it, and returns whether it did.
     pub(crate) fn close(&self, queue: &Arc<Queue>) -> bool {
         let mut state = self.state.lock();
+        // One reference is the caller's, and the other is in `state.queues`.
         Arc::strong_count(queue) == 2 && state.queues.remove(&queue.id).is_some()
     }
 

@@ -3,6 +3,9 @@
 //! A store loses its latest commits, and accepts none while it fails over. If this worker has lost any commit, it has
 //! therefore lost the last one before a pause. It looks for that one before it acts on the runs that it has taken. A busy
 //! worker has no pauses, and so makes no additional reads.
+//!
+//! A *recovery* is the stored record of such a loss, with the period whose commits may be gone. A *pause* is a gap
+//! between two of this worker's commits that is long enough for a failover.
 
 use super::profile::Profile;
 use crate::sync::Mutex;
@@ -176,6 +179,8 @@ impl Losses {
         state.suspects.retain(|suspect| !commits.contains(suspect));
         state.seen = state.seen.max(started);
         state.read = state.read.max(started);
+        // Clear the flag only if this verification saw it. An outage that was first noted since then is left for the
+        // next.
         state.had_outage &= !had_outage;
         // A concurrent verification may have read a later value.
         let order = |recovery: &Recovery| (recovery.lost.until, recovery.finished, recovery.trusted_sagas.len());
@@ -189,6 +194,7 @@ impl Losses {
 
 async fn evidence_of_loss(store: &dyn Store, commit: &Commit, had_outage: bool) -> Result<Option<String>, StoreError> {
     let Commit { run, length, at, is_last } = *commit;
+    // The commit is lost if its journal has become shorter, or if its run is missing and a deletion is unlikely.
     let found = match store.run(run).await {
         Ok(Some(row)) if row.length < length => row.length,
         Ok(None) if (had_outage || !is_last) && store.now().await? < at.plus(MIN_RETENTION) => 0,

@@ -37,8 +37,9 @@ impl Registry {
         if !executed.is_empty() {
             return executed.into_iter().filter_map(path_of).find(|path| !is_known(path));
         }
-        // This is the first worker with this code. Later ones skip the other definitions, because a retired version
-        // keeps its path for good.
+        // The store describes none of this worker's definitions yet, so compare with the saga's other versions. Only
+        // the first worker does so: a retired version keeps its old path forever, and would cause a warning at every
+        // start.
         let mut paths: Vec<String> = others.into_iter().filter_map(path_of).collect();
         if paths.iter().any(|path| is_known(path)) { None } else { paths.pop() }
     }

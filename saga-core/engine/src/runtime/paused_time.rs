@@ -72,6 +72,7 @@ impl PausedTime {
     /// Adapts a poll interval to paused time: a long interval, cut short when the next run is due.
     pub(crate) fn adjust(&self, interval: Duration, now: Timestamp) -> Duration {
         let mut due = self.due.lock();
+        // Forget the due times that have been reached.
         *due = due.split_off(&now.plus(Duration::from_micros(1)));
         if !self.is_paused() {
             return interval;

@@ -1,4 +1,7 @@
 //! Takes over the runs that have a registered saga's name and version, but another fingerprint.
+//!
+//! A *revision* describes the calls of one build of a saga's version. For example, a new release of a part can change
+//! the fingerprint, while the saga's version stays the same.
 
 use super::overrides::inherit_timeouts;
 use super::registry::{RegisteredSaga, Registry, describe};

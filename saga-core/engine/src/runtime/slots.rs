@@ -31,6 +31,7 @@ const SMALLEST_CLAIM: usize = 16;
 /// Returns how many of `free` reserved slots can go to runs whose saga or tenant already has `held` slots. It gets
 /// another one while it holds fewer than three for each free one.
 fn allowance(held: usize, free: usize) -> usize {
+    // Each slot that is taken adds 1 to `held` and removes 3 from `3 * free`, so it closes the gap by 4.
     (3 * free).saturating_sub(held).div_ceil(4)
 }
 
@@ -80,11 +81,13 @@ impl State {
 
     /// Records a run that wants a slot, because later runs of its kind may need the reserve.
     fn observe(&mut self, Holder { tenant, is_local, .. }: &Holder) {
-        // One tenant's runs hang and take all slots. A full worker claims nothing, so it would never see a second tenant.
+        // The first tenant already counts as sharing. If its runs took all slots and hung, the full worker would claim
+        // nothing, and so would never see a second tenant.
         self.is_shared |= !tenant.is_empty();
         self.has_local_starts |= *is_local;
     }
 
+    /// Returns how many of the free reserved slots can go to this saga's local or claimed runs.
     fn saga_allowance(&self, saga: &str, is_local: bool) -> usize {
         let has_rival = self.is_shared || (self.has_local_starts && !is_local);
         if !has_rival {

@@ -4,6 +4,8 @@
 //! The registers are independent of the runs, so it does not matter who ends a review, or whether its run is removed.
 //! The register is written before and after each trigger, and removed only if it has not changed since the resolution
 //! started. The last call about an alert is therefore always a resolution.
+//!
+//! A *register* is a named value in the store that is updated by compare-and-swap.
 
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
@@ -84,6 +86,7 @@ pub(crate) async fn record(store: &dyn Store, notice: &Notice, hold: Duration) -
     let not_before = store.now().await?.plus(hold);
     let repeat_at = not_before.plus(TRIGGER_DELAY);
     let mut state = State { run, review, opened, owner, reminder, not_before, repeat_at, attempts: 0, revision: 0 };
+    // Retry the compare-and-swap a few times, because another worker may be writing the same alert.
     for _ in 0..8 {
         let Stored { text, value: earlier } = register.read().await?;
         if let Some(earlier) = earlier {
@@ -99,8 +102,10 @@ pub(crate) async fn record(store: &dyn Store, notice: &Notice, hold: Duration) -
 
 /// Reads one page of alerts, and returns those to resolve now. Moves `cursor` to the next page, or back to the start.
 ///
-/// Also returns whether a later call may find more alerts even if no review ends meanwhile.
+/// The flag tells the caller to keep polling even if the worker is idle. It is set if a later call may find alerts to
+/// resolve although no further review ends.
 pub(crate) async fn due(store: &dyn Store, cursor: &mut Option<String>) -> Result<(Vec<Alert>, bool), StoreError> {
+    // A call that starts in the middle has not seen the earlier pages, which may have due alerts.
     let mut has_more = cursor.is_some();
     let page = ALERT.page(registers(store)?, cursor.as_deref()).await?;
     *cursor = page.next;
@@ -112,6 +117,7 @@ pub(crate) async fn due(store: &dyn Store, cursor: &mut Option<String>) -> Resul
     for (name, text) in page.entries {
         match serde_json::from_str::<State>(&text) {
             Ok(state) if state.not_before <= now => alerts.push(Alert { name, text, state }),
+            // This alert must not be resolved yet, but may become due just because time passes.
             Ok(_) => has_more = true,
             Err(error) => warn!(name, %error, "cannot read the register of an alert: it is not resolved"),
         }
@@ -119,6 +125,7 @@ pub(crate) async fn due(store: &dyn Store, cursor: &mut Option<String>) -> Resul
     let review_of = |alert: &Alert| (alert.state.run, alert.state.review, alert.state.opened);
     let ended = BTreeSet::from_iter(store.ended_reviews(alerts.iter().map(review_of).collect()).await?);
     alerts.retain(|alert| ended.contains(&review_of(alert)));
+    // Later pages are still unread. An alert that is returned now may come up again, as when its resolution fails.
     has_more |= cursor.is_some() || !alerts.is_empty();
     Ok((alerts, has_more))
 }

@@ -1,7 +1,9 @@
 //! Keeps a worker's circuit breakers in sync with the store, and wakes the runs that get passes.
 //!
-//! Any worker can play a round: the one that stores its result issues the passes. If it dies before that, the next probe
-//! starts the recovery again.
+//! During an *outage*, the breaker is not closed and runs wait in its stored queue. A *pass* lets one call through, and
+//! a *probe* is a call that tests whether the service is back. Passes are issued in *rounds*. Any worker can compute a
+//! round, but only the one that stores the result sends the passes. If it dies in between, the next probe starts the
+//! breaker's recovery again.
 
 use crate::runtime::breakers::{BreakerWaiter, LocalBreaker};
 use crate::runtime::concurrent::try_join_all;
@@ -41,6 +43,7 @@ pub(super) async fn breaker_loop(shared: Arc<Shared>, local: Arc<LocalBreaker>) 
         let outage = local.outage();
         let trigger = outage.as_ref().and_then(|outage| outage.failure(shared.clock.now()));
         gauge.set(usize::from(trigger.is_some()));
+        // The pair is the previous and the current state: `was_open` is read after it has been replaced.
         match (std::mem::replace(&mut was_open, outage.is_some()), was_open) {
             (false, true) => {
                 let code = trigger.and_then(|trigger| trigger.code.as_deref());
@@ -86,6 +89,7 @@ async fn exchange(
     {
         breaker.probe_interval = outage.growing_interval(breaker);
     }
+    // Read only as many waiters as can get a pass now. Between rounds, one per lane is enough to plan the next.
     let is_due = |outage: &Outage| outage.next_round(breaker, &[]).is_some_and(|due| due <= now);
     let count = match &stored.outage {
         None => MAX_PASSES,
@@ -95,6 +99,7 @@ async fn exchange(
     let cursor = stored.outage.as_ref().map(BreakerWaiter::cursor).unwrap_or_default();
     let waiters = head(shared, registers, breaker.name, &cursor, count).await?;
     let queue = Vec::from_iter(waiters.iter().map(|waiter| waiter.demand));
+    // Distribute the passes. Record the tenant of a probe, so that the next probe goes to another one.
     let is_probe = stored.outage.as_ref().is_some_and(Outage::is_probing);
     let passes = Outage::issue(&mut stored.outage, breaker, &queue, now);
     let admitted = Vec::from_iter(waiters.into_iter().zip(passes).filter(|(_, calls)| *calls > 0));
@@ -104,6 +109,7 @@ async fn exchange(
     {
         outage.probed.clone_from(&probe.tenant);
     }
+    // If another worker has written the breaker first, send no passes, and try again at once.
     if !stored.save(registers).await? {
         return Ok(Some(now));
     }
@@ -145,6 +151,7 @@ async fn head(
             let mut page = BreakerWaiter::read(registers, &prefix, &start, limit).await?;
             page.retain(|waiter| end.is_none_or(|end| waiter.name() < *end));
             let Some(last) = page.last() else { continue };
+            // The appended space makes the next page start just after the last name.
             ranges.push((last.name() + " ", end));
             limit = (limit * 4).min(MAX_PASSES);
             let mut paused = Vec::new();

@@ -1,4 +1,7 @@
 //! The loop that leases due runs. In this file, a *claim* is one call of `Store::claim`, and never a `once` claim.
+//!
+//! An *open* slot is free for any run. The *reserve* is kept for sagas and tenants that hold few slots: see
+//! `runtime/slots.rs`.
 
 use super::resume::{LeasedRun, resume_leased};
 use super::{Worker, with_lease_timeout};
@@ -44,6 +47,7 @@ const IDLE_AFTER: u32 = 2;
 /// turns, and otherwise only poll.
 #[derive(Default)]
 struct Rota {
+    /// The number of wakeups in a row after which the worker found no run.
     misses: u32,
     /// Whether the worker is on call, and until when.
     turn: Option<(bool, Instant)>,
@@ -92,18 +96,21 @@ pub(crate) async fn claim_loop(worker: Worker) {
             (true, 0) => claims.fill_reserve().await,
             (true, open) => Some(claims.fill_open(open).await),
         };
+        // `taken` is `None` if no claim was made, and `Some(Taken::None)` if a claim found no run.
         match taken {
             // Without further claims, nothing would show that the store has recovered.
             None => shared.vitals.forget_error(Request::Claim),
+            // An empty claim counts as a miss only if an announcement of the store caused it.
             Some(taken) if std::mem::take(&mut was_woken) || taken != Taken::None => {
                 wakeups.record(taken != Taken::None);
                 rota.misses = if taken == Taken::None { rota.misses.saturating_add(1) } else { 0 };
             }
             Some(_) => {}
         }
+        // The claim got all that it asked for, so more runs may be due. Claim again without waiting for the next poll.
         if taken == Some(Taken::All) {
             if open > 0 && shared.slots.is_full() {
-                // After a timeout, the reserve is next.
+                // If no open slot becomes free in time, the next iteration claims runs for the reserve.
                 let _ = tokio::time::timeout(RESERVE_DELAY, shared.slots.wait_for_open()).await;
             }
             continue;

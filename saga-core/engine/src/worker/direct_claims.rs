@@ -26,6 +26,7 @@ impl Claimant for Worker {
         let inherited = usize::from(self.inherits_slot(write));
         let slots: Vec<_> = std::iter::from_fn(|| shared.slots.try_unassigned()).take(runs.len() - inherited).collect();
         let capacity = slots.len() + inherited;
+        // Without a slot, no run can be claimed. Runs that this worker already holds can still get their messages.
         if capacity == 0 {
             runs.retain(|run| shared.leases.has(*run));
         }

@@ -2,6 +2,9 @@
 //!
 //! A notifier never blocks a run: it has its own tasks and a timeout. Pending notifications are kept in the store, so
 //! any worker can retry them after a failure, a panic or a crash.
+//!
+//! A *notice* is one such notification. It may raise an *alert* in a pager, which a *resolution* closes (`alerts.rs`).
+//! If the worker *groups* notices, reviews with the same cause share one *incident* (`incidents`).
 
 use super::alerts::{self, Alert, Resolution};
 use super::incidents::{self, Grouping};
@@ -142,6 +145,7 @@ async fn send_loop(shared: Arc<Shared>, client: Client, notifier: Arc<dyn AnyNot
     let timeout = shared.settings.notify_within;
     let semaphore = Arc::new(Semaphore::new(CONCURRENCY));
     loop {
+        // Wait for one free permit, take all other free ones, and then fetch at most one notice per permit.
         let first = tokio::select! {
             biased;
             permit = semaphore.clone().acquire_owned() => permit,
@@ -214,6 +218,7 @@ async fn send_notice(shared: &Shared, notifier: &dyn AnyNotifier, mut notice: No
     let Ok(period) = reminder_interval(&*shared.store, &notice).await else {
         return warn!(run = %notice.run, "could not read when to remind; the engine tries again");
     };
+    // The reminder's number is the count of whole intervals since the review opened, so missed ones are skipped.
     let periods = |period: Duration| shared.clock.now().since(notice.opened).as_micros() / period.as_micros().max(1);
     notice.reminder = period.map_or(0, |period| u32::try_from(periods(period)).unwrap_or(u32::MAX - 1));
     let notice = &notice;

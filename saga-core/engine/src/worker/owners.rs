@@ -8,7 +8,7 @@ use crate::runtime::shared::Shared;
 use saga_model::journal::{Decision, QUARANTINE_REVIEW};
 use saga_model::run::RunId;
 
-/// Escalates a review that has this `owner` if necessary, and returns whether it did.
+/// Escalates a quarantine review from its current `owner` to the configured one, and returns whether it did.
 pub(super) async fn reassign(
     shared: &Shared,
     client: &Client,
@@ -24,7 +24,7 @@ pub(super) async fn reassign(
     let Some(configured) = tuned.map(|own| own.definition.owner).filter(|configured| *configured != owner) else {
         return false;
     };
-    // Any other owner was chosen by a person.
+    // If the review's owner is not the one with which the run was started, a person has chosen it, so it stays.
     if !matches!(shared.store.run(run).await, Ok(Some(row)) if row.owner == owner) {
         return false;
     }

@@ -1,4 +1,7 @@
 //! Renews this worker's leases, and releases those that it no longer uses.
+//!
+//! A lease is *unheld* if the store lists it for this worker, but no driver has it. *Paused time* is tokio's test clock
+//! (see `runtime/paused_time.rs`), and is unrelated to paused sagas.
 
 use super::with_lease_timeout;
 use crate::runtime::shared::Shared;
@@ -71,6 +74,7 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
         if shared.is_stopping() && shared.leases.count() == 0 {
             return;
         }
+        // The rest of the loop waits for the next renewal: in a simulation, after a failure, or in the normal case.
         if !shared.profile.polls_store {
             // The simulator tells its workers when a saga is paused, and does not use claim statistics.
             let has_unheld = shared.can_renew() && !unheld_before.is_empty();

@@ -83,8 +83,8 @@ const PREFIX_LEN: u32 = 64;
 
 /// Returns whether the run's previous worker was lost before the run made progress.
 fn is_stuck(row: &RunRow) -> bool {
-    // Creating a run counts as its first claim. If only the creating worker was lost, and the run had reached its
-    // first step, the run made progress and is not stuck.
+    // Creating a run counts as its first claim, so fence 2 is the first takeover. If the journal has more than its
+    // start entry, the run made progress with the worker that created it.
     let was_with_creator = row.fence == 2 && row.length > 1;
     row.claims > 1 && !was_with_creator
 }
@@ -94,6 +94,7 @@ pub(super) async fn resume_leased(worker: Worker, mut leased_runs: Vec<LeasedRun
     let shared = &worker.shared;
     let spawn = |run| drop(tokio::spawn(load_and_drive(worker.clone(), run)));
     let mut stuck: Vec<LeasedRun> = leased_runs.extract_if(.., |run| is_stuck(&run.row)).collect();
+    // A run whose driver is cached, or is about to be, needs no journal from the batch.
     leased_runs.extract_if(.., |run| run.cached.is_some() || run.parking.is_some()).for_each(spawn);
     while !leased_runs.is_empty() {
         let mut next: Vec<LeasedRun> = leased_runs.drain(..leased_runs.len().min(READ_BATCH)).collect();
@@ -159,7 +160,9 @@ async fn load(Worker { shared, parked }: &Worker, run: LeasedRun) -> Option<(Box
         (Some(registered), cached) => {
             let loading = async {
                 with_lease_timeout(shared, shared.losses.verify_after_pause()).await?;
-                // After a loss, another worker may have written other entries in place of the cached ones.
+                // If the store has lost commits, another worker may have written other entries in place of the cached
+                // ones. A cached driver is therefore reused only if its last commit is later than the lost period.
+                // Without a recovery, `lost` is `None`, which is less than any `Some`.
                 let lost = shared.losses.recovery().map(|recovery| recovery.lost.until);
                 let mut driver = match cached.filter(|cached| Some(cached.last_commit().at) > lost) {
                     Some(cached) => cached.reclaim(shared, &row, lease).await?,

@@ -12,6 +12,7 @@ impl Overrides {
         if self.is_empty() {
             return Ok(());
         }
+        // Collects the names and paths that `of` finds in each registered saga. A target must match one of them.
         let items = |of: &dyn Fn(&RegisteredSaga) -> Vec<(&'static str, String)>| -> Vec<Item> {
             let of_saga = |own: &RegisteredSaga| {
                 let saga = own.definition.name;
@@ -69,7 +70,7 @@ impl Overrides {
             let checked = self.policy_of(step).apply(step).and_then(|tuned| check_times(root, step, tuned));
             checked.map_err(|reason| Target::step(step).rejected("step", reason))?;
         }
-        // `step` skips the detached sagas.
+        // The deadline of `root` does not undo a detached child. `Definition::step` returns `None` for those.
         for child in member.children().filter(|child| member.step(child.name).is_some()) {
             self.check_steps(registry, root, visited, registry.serving(child).map_or(child, |saga| saga.definition))?;
         }

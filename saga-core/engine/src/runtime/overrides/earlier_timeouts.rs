@@ -1,4 +1,7 @@
 //! Allows for the attempts that workers with an earlier configuration have sent under a longer timeout.
+//!
+//! For example, a deploy lowers a step's timeout from 60 to 10 seconds. A request of an old worker may still arrive
+//! after 50 seconds, so the new worker must wait for it as the old one would. The longer timeout is called *raised*.
 
 use super::rewrite::Rewrite;
 use super::target::steps_of;

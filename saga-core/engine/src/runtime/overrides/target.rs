@@ -58,6 +58,7 @@ impl Target {
             let known = list(items.iter().map(|item| if is_path { &*item.path } else { item.name }));
             return Err(self.rejected(kind, format!("the engine has no such {kind}\nnote: it has {known}")));
         }
+        // The name is unambiguous if one saga, across its versions, has every path that matches.
         let has = |saga, item: &Item| found.iter().any(|own| own.saga == saga && own.path == item.path);
         if found.iter().any(|one| found.iter().all(|other| has(one.saga, other))) {
             return Ok(());

@@ -43,7 +43,8 @@ impl Figure {
         Figure { register_name: families::FIGURE.name(name), max_pause, seen: None, pause: MIN_PAUSE }
     }
 
-    /// Returns a new value if there is one. It comes from `compute` if it is this worker's turn, or if `is_own` is set.
+    /// Returns a new value if there is one. It comes from `compute` if it is this worker's turn, and otherwise from the
+    /// register. With `is_own`, the worker computes a value for itself alone, and leaves the register untouched.
     pub(super) async fn update<T: Serialize + DeserializeOwned>(
         &mut self,
         shared: &Shared,

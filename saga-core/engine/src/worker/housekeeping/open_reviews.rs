@@ -62,6 +62,7 @@ async fn count(shared: &Shared, client: &Client) -> Result<Counts, StoreError> {
     loop {
         let reviews = shared.store.reviews(true, page).await?;
         reviews.iter().for_each(|review| *counts.entry(review.reason).or_default() += 1);
+        // Level 0 means that the review has never been escalated.
         for row in reviews.iter().filter(|row| row.level == 0) {
             owners::reassign(shared, client, row.run, row.review, &row.saga, &row.owner).await;
         }

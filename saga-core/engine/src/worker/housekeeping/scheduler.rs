@@ -1,4 +1,6 @@
 //! Spawns the loops of a job, paces them, and ends them when the worker stops.
+//!
+//! A *pass* is one execution of a job. An *invocation* is a short-lived worker: one call of `run_due`.
 
 use crate::client::Client;
 use crate::runtime::shared::Shared;

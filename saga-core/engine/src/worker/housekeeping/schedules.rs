@@ -97,6 +97,7 @@ pub(crate) async fn start_due(shared: &Shared, ahead: Duration) -> Result<Option
     let mut failure = None;
     for row in table.due_schedules(Some(sagas), now.plus(ahead), BATCH).await? {
         let mut remaining = row.due.map_or(Duration::MAX, |due| due.since(now));
+        // A schedule that waits for its previous run is due as soon as that run has ended.
         if !remaining.is_zero()
             && let Some(run) = row.waits_for
             && !shared.store.ended(vec![run]).await?.is_empty()

@@ -2,6 +2,8 @@
 //!
 //! A driver notes such a call each time that it fails, so nothing looks for them in a healthy store. If the worker dies
 //! before it has stored the note, the call's next failure repeats it.
+//!
+//! A *witness* is one call that is enough to keep its incident open. The *extent* is the result of a count.
 
 use super::record::{Extent, QUIET, Record, RetriedCall};
 use crate::runtime::incidents::FailingStep;

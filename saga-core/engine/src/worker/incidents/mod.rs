@@ -2,6 +2,10 @@
 //!
 //! A review's own notice stays pending until its incident has been reported, so it survives a deploy that stops
 //! grouping.
+//!
+//! An *incident* stands for all runs with the same problem, its *cause*. A *count* reads the store to find the
+//! incident's *extent*: how many runs it affects now. A *witness* is one review or run that shows that the cause still
+//! exists, and so saves a count.
 
 mod failing;
 mod grouping;
@@ -38,7 +42,8 @@ pub(super) async fn absorb(shared: &Shared, notice: &Notice) -> bool {
         added => added.map(drop),
     };
     let added = added.inspect_err(|error| warn!(run = %notice.run, %error, "could not add a review to its incident"));
-    // One notice too many is better than an owner who is never notified.
+    // If the store fails, the review stays pending and is tried again. From the third attempt on, it gets its own
+    // notice: one notice too many is better than an owner who is never notified.
     added.is_ok() || notice.attempt <= 2
 }
 
@@ -81,6 +86,7 @@ impl<'a> Incidents<'a> {
 
     /// Advances one page of incidents, and returns whether there were any.
     async fn advance_page(&self, cursor: &mut Option<String>) -> Result<bool, StoreError> {
+        // Start the incidents of open breakers and of lost commits. Reviews and failing steps start theirs elsewhere.
         let open_breakers = self.record_outages().await?;
         let recipient = &self.grouping.recipient;
         // A loss of commits concerns no single run.
@@ -99,6 +105,7 @@ impl<'a> Incidents<'a> {
         if skips_losses {
             due.retain(|record| !matches!(record.cause, IncidentCause::Recovery { .. } | IncidentCause::ServerChange));
         }
+        // Keep the due incidents that need a notice, or whose witness no longer shows that the cause exists.
         let watched = Vec::from_iter(due.iter().flat_map(|record| recipient.watched_reviews(record)));
         let ended = if watched.is_empty() { watched } else { self.shared.store.ended_reviews(watched).await? };
         let mut records = Vec::new();
@@ -107,6 +114,7 @@ impl<'a> Incidents<'a> {
                 records.push(record);
             }
         }
+        // Count each of them, unless another worker has reserved the count, and send the notices that result.
         for records in records.chunks(CONCURRENCY) {
             let mut counted = Vec::new();
             let mut reviews = None;
@@ -129,6 +137,7 @@ impl<'a> Incidents<'a> {
                     (cause @ IncidentCause::KeepsFailing { .. }, _) => {
                         failing::extent(self.shared, &self.failures, cause).await?
                     }
+                    // The remaining cause is `Reviews`. One scan counts all such incidents of this chunk.
                     (_, Some(reviews)) => BTreeMap::remove(reviews, register.name()),
                     (_, reviews) => reviews.insert(self.count_reviews().await?).remove(register.name()),
                 };

@@ -1,4 +1,8 @@
 //! The stored state of an incident, and the rules for its notices.
+//!
+//! A *count* reads the store to find how many runs an incident affects. A *witness* is one review or run that shows
+//! that the cause still exists, and so saves a count. A *sample* is the run that represents the incident to a notifier
+//! that takes only notices about single runs.
 
 use crate::worker::notifier::{Incident, IncidentCause};
 use saga_model::payload::Payload;
@@ -138,7 +142,9 @@ impl Record {
     /// Adds a review, and returns whether its owner already knows of the incident.
     pub(super) fn add(&mut self, notice: &Notice) -> bool {
         self.confirm();
-        // A later attempt was added before, unless its worker failed.
+        // A review's notice is retried until its incident is reported, so the same review can be added again. A retry
+        // counts as growth only if the review opened after the last delivery, because its first attempt may have
+        // failed.
         self.has_grown |= notice.attempt == 1 || self.delivered.is_some_and(|at| at < notice.opened);
         self.delivered.is_some()
     }
@@ -191,6 +197,7 @@ impl Record {
         timeout: Duration,
         now: Timestamp,
     ) -> Option<Incident> {
+        // An incident whose cause is gone before anyone was notified is removed without a notice.
         state.take_if(|record| extent.is_none() && !record.is_reported());
         let record = state.as_mut()?;
         record.witness = extent.and_then(|extent| extent.witness);
@@ -198,6 +205,8 @@ impl Record {
             (IncidentCause::KeepsFailing { .. }, Some(retried)) => Some((retried.run, now)),
             _ => None,
         };
+        // The cause still exists, or has been gone for less than `QUIET`, or has been gone long enough to end the
+        // incident.
         if let Some(extent) = extent {
             record.confirm();
             record.has_grown |= extent.runs > record.most_runs;
@@ -213,6 +222,7 @@ impl Record {
         if !record.needs_notice(now) {
             return None;
         }
+        // A retry keeps the number of its notice. The attempt is recorded before the notice is sent.
         record.number += u32::from(record.attempts == 0);
         record.attempts += 1;
         record.has_grown = false;

@@ -105,7 +105,8 @@ impl Invocation {
             self.notify().await;
             self.run_jobs(Stage::End).await;
         };
-        // An import that the budget interrupts leaves no time before `last_result`, in any invocation.
+        // These tasks may run past `last_result`. Otherwise a step that always uses up the budget, such as a long
+        // import, would leave no time for them in any invocation.
         if timeout_at(budget.end - REPORT_TIME, last_tasks).await.is_err() {
             warn!("the budget ended during a notice or a cleanup; a later invocation tries again");
         }

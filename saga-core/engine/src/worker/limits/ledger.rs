@@ -1,5 +1,8 @@
 //! The value of a limit's register: each worker's share of the limit. Free capacity goes to undos first, and
 //! round-robin among workers.
+//!
+//! A *share* is the usage that a worker has last reported. A worker is *silent* once it has missed three reports, and
+//! *lost* once the store no longer lists it as alive. The parameter `me` is the ID of the calling worker.
 
 use crate::runtime::limit_queue::{QueueId, Usage};
 use saga_model::contract::Limit;
@@ -124,6 +127,8 @@ impl Ledger {
         let mut turn = self.turn + 1;
         let mut granted = 0;
         for _ in 0..free {
+            // `waiting[0]` counts undos, and `waiting[1]` other attempts. `false` sorts first, so workers with a
+            // waiting undo go first, and among equals the one that was served longest ago.
             let waiting = dealt.iter_mut().filter(|(_, share)| share.usage.waiting != [0, 0]);
             let Some((worker, share)) = waiting.min_by_key(|(_, share)| (share.usage.waiting[0] == 0, share.served))
             else {
@@ -131,6 +136,7 @@ impl Ledger {
             };
             turn += 1;
             share.served = turn;
+            // The permit goes to an undo if one waits, and otherwise to another attempt.
             share.usage.waiting[usize::from(share.usage.waiting[0] == 0)] -= 1;
             share.usage.under_way += 1;
             share.usage.recent += u32::from(limit.rate.is_some());

@@ -2,6 +2,10 @@
 //!
 //! Each worker has one [`Queue`] per limit or key, and one task that *exchanges* it with the limit's register: a single write
 //! reports all of the worker's changes and takes free capacity. A worker's share of a limit lasts as long as its lease.
+//!
+//! A *register* is a named value in the store that is updated by compare-and-swap. A limit's register holds its
+//! *ledger*, with one *share* per worker. A *key* is the value of a step's `limit_key`. *Spare* permits are taken ahead
+//! of need, so that an attempt can start without a write.
 
 mod ledger;
 mod stored_queue;
@@ -85,6 +89,7 @@ async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &A
     }
     let mut gauge = waiting_gauge(name);
     loop {
+        // Report this worker's usage, and admit the attempts that the ledger grants.
         let snapshot = queue.snapshot();
         let usage = &snapshot.usage;
         gauge.set(snapshot.waiting_here);
@@ -105,10 +110,12 @@ async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &A
             checked = Some(Instant::now());
         }
         queue.admit(reply.granted, reply.spares, &snapshot);
+        // The stored queue of a key is not polled, so have it read now and then while attempts are being admitted.
         if queue.id.key.is_some() && reply.granted + reply.spares > 0 && refreshed.elapsed() >= REFRESH {
             refreshed = Instant::now();
             queue.stored.notify_one();
         }
+        // Capacity has become scarce, so return the spare permits with another exchange at once.
         if !reply.has_plenty && queue.drop_spares() {
             continue;
         }
@@ -119,6 +126,7 @@ async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &A
         if reply.granted + reply.spares > 0 {
             continue;
         }
+        // Nothing was granted. Wait for a local change or the next exchange, and close a key's queue if it stays idle.
         let idle_pause = failed_at.map(|_| shared.settings.lease);
         let may_close = queue.id.key.is_some() && failed_at.is_none_or(|at| at.elapsed() >= KEY_RESYNC);
         let is_idle = may_close && usage.under_way == 0 && !usage.is_waiting();

@@ -3,6 +3,10 @@
 //! Each worker with the limit holds a *proxy* ticket for each of the first few runs, and wakes a run when its ticket is
 //! granted or about to be. The ticket then stays reserved until a worker takes the run. The cost therefore depends on how
 //! fast the queue moves, and not on its length.
+//!
+//! The *stored queue* has a *waiter* for each run that has released its lease to wait for a permit. A *ticket* is a
+//! place in the worker's in-memory queue, and becomes a permit when it is granted. A *rank* is a section of a queue:
+//! undos come first, and then each priority.
 
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::limit_queue::{MAX_QUEUE_LEN, Queue, RESERVED, Rank, Reservation, Ticket};
@@ -115,6 +119,7 @@ impl<'a> Head<'a> {
         self.end_reservations().await?;
         self.wake_ready().await?;
         let count = |rank: &Rank| self.proxies.values().filter(|proxy| proxy.waiter.rank == *rank).count();
+        // Read again if a rank has more waiters in the store, and half of its proxies are used up.
         self.is_outdated |= self.truncated.iter().any(|rank| count(rank) <= self.window() / 2);
         Ok(())
     }
@@ -127,7 +132,9 @@ impl<'a> Head<'a> {
         let limit = u32::try_from(window).unwrap_or(limits::LONGEST_BATCH);
         let read = |prefix: String| async move { Waiter::read(registers, &prefix, &prefix, limit).await };
         let mut found = read(prefix_of(id)).await?;
-        // A long rank must not hide the later ones, whose oldest run gets a share of the permits.
+        // A full page may end before the later ranks, as when many high-priority runs wait. The oldest run of those
+        // ranks still gets a share of the permits, so read each of them separately. The page's last rank may be cut
+        // short, so it is read again too, unless it fills the whole page.
         if found.len() >= limit as usize
             && let Some(last) = found.last().map(|last| last.rank)
         {
@@ -158,6 +165,7 @@ impl<'a> Head<'a> {
 
     /// Wakes the runs that have a permit, and those that will have one by the time a worker takes them.
     async fn wake_ready(&mut self) -> Result<(), StoreError> {
+        // `pace` covers two seconds, so this is the number of permits that are expected within one second.
         let soon = self.queue.pace() / 2;
         let mut is_near = true;
         let is_ready = |_: &String, proxy: &mut Proxy| {

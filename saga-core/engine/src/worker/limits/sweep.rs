@@ -1,4 +1,7 @@
 //! Finds the stored queues that no worker serves, and removes the registers of keys that are no longer in use.
+//!
+//! A *stored queue* holds the runs that have released their lease to wait at a limit. A worker *serves* it by waking
+//! them when they get a permit. A *key* is the value of a step's `limit_key`, and has its own register in the store.
 
 use super::ledger::{Ledger, prefix_of_keys, queue_of, register_of};
 use super::stored_queue::wake_all;
@@ -86,7 +89,9 @@ impl Context<'_> {
             let workers = self.workers().await?;
             let mut shares = ledger.usages().filter(|(worker, _)| workers.contains(*worker));
             let is_known = shared.limits.effective(id).is_some();
-            // During a deploy that adds a limit, a worker without it must not release the runs that others hold back.
+            // Skip a queue at which a live worker is waiting, because that worker serves it. Also skip it if a live
+            // worker uses a limit that this one lacks: during a deploy that adds the limit, an old worker must not wake
+            // its runs.
             if shares.any(|(_, usage)| usage.is_waiting() || !is_known) {
                 continue;
             }
