@@ -30,7 +30,7 @@ pub(crate) struct Loss {
     pub(crate) calls: Vec<LostCall>,
     /// The keys of the steps and undos that had been sent.
     pub(crate) requests: BTreeSet<String>,
-    /// Whether any signal or cancel is among it.
+    /// Whether a restore has erased a signal or a cancel.
     pub(crate) has_messages: bool,
     /// Whether the operator has finished the recovery.
     pub(crate) is_finished: bool,
@@ -45,14 +45,17 @@ pub(crate) struct Loss {
 }
 
 pub(crate) struct Backups {
+    /// The store that the workers use.
     pub(crate) live: MemoryStore,
     pub(crate) taken: Vec<Backup>,
     pub(crate) messages: usize,
     pub(crate) loss: Option<Loss>,
     pub(crate) restores: usize,
-    /// The start of the lost period, while the workers run without a recovery.
+    /// The time of the restored backup, which starts the lost period. Set only while workers run on the restored store
+    /// and the simulator has not stored the recovery yet. `events/restores.rs` has the timeline.
     pub(crate) unnoticed: Option<Timestamp>,
-    /// The end of that period, if the recovery has started and the workers have not read it.
+    /// The time of an unaware worker's first commit. The recovery is stored later, but counts as started at this time,
+    /// which ends the lost period. Always `None` for a late recovery.
     pub(crate) unread: Option<Timestamp>,
 }
 

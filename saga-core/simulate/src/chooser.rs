@@ -1,4 +1,7 @@
 //! Picks an option at each choice point, records the trace, and tracks which workers are dead or frozen.
+//!
+//! A *choice point* is a place where a fault or an event can occur, and its first option is the default. A *free*
+//! choice does not count against the budget of faults and events. Workers are identified by their numbers, from 1.
 
 use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
@@ -220,7 +223,7 @@ impl Chooser {
         self.has_taken(|choice| choice.cost().events > 0)
     }
 
-    /// Records that the worker has stopped cleanly.
+    /// Marks the worker as dead from outside its own tasks, as after a clean stop or a restore.
     pub(crate) fn retire(&self, worker: u32) {
         self.inner().dead.push(worker);
     }

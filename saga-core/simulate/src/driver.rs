@@ -1,4 +1,7 @@
 //! The driver, which executes one schedule until all runs are idle. Virtual time advances whenever no task is ready.
+//!
+//! A *choice point* is a place where a fault or an event can occur, such as a commit. A *schedule* lists the choices
+//! that deviate from the happy path. An execution is *pruned* when it reaches a state that is already explored.
 
 use super::backups::Backups;
 use super::choice::event::Kind;
@@ -188,7 +191,8 @@ impl<'a> Driver<'a> {
         let mut operators = OperatorClient::new(store.clone());
         operators.client.encoding = encoding.clone().lenient();
         let Mode { version, has_restore } = chooser.mode;
-        // The first version lacked direct claims only where they would have moved its choice points.
+        // Schedules name choice points by number, so a schedule of version 1 must still meet the same points. It runs
+        // without direct claims if they could change the numbering.
         let has_direct_claims = version >= Version::V2 || has_restore || !sagas.can_use_direct_claims();
         let record = Record { has_direct_claims, has_sweeps: setup.has_sweeps, ..Record::default() };
         let world = World::with(setup.form.clone());
@@ -270,7 +274,7 @@ impl<'a> Driver<'a> {
         if restores::start_late(context).await {
             return Ok(true);
         }
-        // Only the first restore is certain.
+        // The first restore must happen, so it has no alternative. After it, the default is to restore nothing.
         if context.restores() > 0 {
             options.insert(0, Choice::Go);
         }
@@ -376,6 +380,8 @@ impl<'a> Driver<'a> {
         if !self.fleet.has_started || (due.is_some() && handovers::is_under_way(context, &runs)) {
             return Ok(self.sleep_until(due));
         }
+        // The workers are idle. Check the invariants and offer events, but only if something has changed since last
+        // time.
         let changes = context.pace().changes;
         if std::mem::replace(&mut self.seen, changes) != changes && !context.record().long_retries.skipped_last_commit {
             if self.is_settled(&runs) {
@@ -383,8 +389,8 @@ impl<'a> Driver<'a> {
             }
             events::forget_closed_topics(context, &runs).await;
             let options = [Choice::Go].into_iter().chain(events::when_idle(context, &runs).await).collect();
-            // The label is part of the state hash, and these registers are not. Without it, the search would take an end
-            // with a leftover for one that it has explored.
+            // The label is part of the state hash, and these registers are not. Without it, the search would take an
+            // end with a leftover for one that it has explored.
             let label = if sweeps::has_leftovers(context, &runs).await {
                 "the workers are idle, and an ended run has left a register"
             } else {
@@ -402,10 +408,12 @@ impl<'a> Driver<'a> {
         if events::respond(context, &runs).await {
             return Ok(Next::Again);
         }
+        // Nothing needs a response. Let time pass until a run is due or the saga's pause ends.
         let resumed = context.record().saga_pause.as_ref().map(|pause| pause.until);
         if let Some(next) = due.into_iter().chain(resumed).min() {
             return Ok(self.sleep_until(Some(next)));
         }
+        // No timer is left. Wait for attempts and requests in flight, and end the execution once there are none.
         let is_quiet = context.pace().idle_for(context.now()) > HORIZON + context.lease * 4;
         match runs.iter().find(|run| context.has_healthy_worker(&run.row)) {
             Some(run) if is_quiet && !run.is_attempting() => {
@@ -483,6 +491,7 @@ impl<'a> Driver<'a> {
     }
 
     async fn check_end(&self) -> Result<ScheduleEnd, String> {
+        // Let all late requests arrive, so that the checks see their effects.
         let last_arrival = self.context.record().faults.in_progress().map(|(_, until)| until).max();
         tokio::time::sleep_until(last_arrival.unwrap_or_else(tokio::time::Instant::now) + DRAIN_TIME).await;
         let context = &*self.context;
@@ -518,8 +527,10 @@ impl<'a> Driver<'a> {
             violation = violation.or_else(|| super::scheduled_start::check(&end, overlap));
         }
         context.chooser.violation().or(violation).map_or(Ok(()), Err)?;
-        // Users' checks rule out reviews for a number of faults. One secondary fault can use up every retry, and a free
-        // fault exceeds that number.
+        // A user's check may assume that no review opens, because the faults that the test allows cannot use up the
+        // retries. But one secondary fault, such as a stored error, can use up all of them, and a free fault comes on
+        // top of the allowed number. If such a schedule ends in a review, list the failed checks as excused instead of
+        // failing.
         let exceeds_faults = context.chooser.has_free_fault || context.chooser.has_taken(Choice::is_secondary);
         if !reviews.is_empty() && exceeds_faults {
             let failed = setup.checks.iter().filter(|(_, check)| catch_panic(|| check(&end)) != Some(true));

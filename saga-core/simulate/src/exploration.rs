@@ -1,6 +1,9 @@
 //! The top-level loop: an exhaustive search up to the fault bound, followed by random schedules.
 //!
 //! Nothing here is generic over the saga, so it is compiled only once.
+//!
+//! A *schedule* lists the faults and events of one execution. A *walk* is a random schedule. A check of the user's is
+//! *excused* if it fails only in a schedule that the test could not have expected; the summary then lists it.
 
 use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
@@ -58,12 +61,14 @@ impl Simulation {
         if !self.setup.only_walks {
             self.check_messages_are_bounded()?;
         }
+        // Run the exhaustive search.
         let mut tried: BTreeSet<StepPath> = BTreeSet::new();
         let budget = Budget::new(self.setup.faults, self.setup.events.unwrap_or(0));
         let search = self.search(budget, &mut summary, &mut tried)?;
         (summary.ends, summary.states) = search.ends();
         summary.schedules = summary.ends.values().fold(0, |all, times| all.saturating_add(*times));
         summary.pruned = summary.schedules.saturating_sub(summary.played);
+        // Run the random schedules, and count the states that the search has not reached.
         let mut new_states = HashSet::new();
         let random = usize::try_from(self.setup.walks).unwrap_or(usize::MAX);
         for offset in (0..random).step_by(self.batch_size()) {
@@ -94,6 +99,7 @@ impl Simulation {
         }
         self.test_the_check(happy_path).map_err(Counterexample::without_schedule)?;
         summary.states += if self.setup.only_walks { 0 } else { new_states.len() };
+        // List the steps and features that no schedule has exercised.
         let family = definitions_of(self.sagas.definition());
         let all = family.values().copied().flat_map(Definition::steps);
         let missing = all.filter(|step| !tried.contains(&step.function()) && !family.contains_key(step.name));
@@ -151,7 +157,8 @@ impl Simulation {
     /// Searches again with a free refusal or cancel. Most sagas spend a single fault on starting their unwind, so no
     /// undo would ever fail. Two faults need no such help, and their search would take several times as long.
     ///
-    /// Users' tests compare the first finding, the ends and the counts, so this search comes last and has its own count.
+    /// Users' tests compare the first finding, the ends and the counts, so this search comes last and has its own
+    /// count.
     fn search_with_free_fault(
         &self,
         summary: &mut Summary,

@@ -97,6 +97,7 @@ impl AnyStep for FaultInjector {
 }
 
 impl FaultInjector {
+    /// Runs one attempt: checks the invariants, chooses a fault, and acts it out.
     async fn perform(self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> Result<AttemptResult, DecodeError> {
         let context = self.context.clone();
         let worker = self.worker;
@@ -118,6 +119,7 @@ impl FaultInjector {
         let _limit_guard = if context.has_events { self.send_request(phase, &cx).await } else { None };
         finish_arrivals(&context, &cx).await;
         let call = (cx.run, cx.call);
+        // An earlier fault that still lasts, such as an outage, decides the outcome without a new choice.
         let outages::Arrival { failure, loses_reply, is_probe } = outages::arrive(&context, call).await;
         let rejection = failure.or_else(|| context.record().faults.rejection(contract, phase, &cx));
         let is_polling = phase == Phase::Check && cx.attempt > 1 && context.record().faults.is_in_progress(call);
@@ -137,6 +139,7 @@ impl FaultInjector {
         if is_skipped || !events::is_explored(&context, cx.run) {
             return self.deliver(phase, cx, input, false).await;
         }
+        // List the faults that can hit this attempt, drop the redundant ones, and choose.
         let state = context.state_hash(cx.run, &format!("{verb} {}", cx.call), &[]).await;
         let mut options = options(contract, phase);
         if self.may_lag(phase, &cx).await {
@@ -173,6 +176,7 @@ impl FaultInjector {
         if matches!(choice, Choice::Transient | Choice::Refused | Choice::RequestLost | Choice::DieBefore) {
             self.note_request(phase, (cx.run, cx.call), &cx.effect_key, None);
         }
+        // Act out the choice. The `false` keeps further faults from hitting the attempt's own requests.
         match choice {
             Choice::Slow => {
                 tokio::time::sleep(SLOW).await;
@@ -434,9 +438,9 @@ impl FaultInjector {
         long_steps::run(cx.reporter.clone(), attempt.run(cx, input)).await
     }
 
-    /// Returns the code and environment for an attempt. Some tests keep a service's state in the environment, which a
-    /// new worker loses. A secondary or a free fault would blame their check for that, so a call then keeps its
-    /// environment.
+    /// Returns the code and environment for an attempt. Some tests keep a service's state in the environment, such as a
+    /// map of payments, and a new worker starts with an empty one. Such a test would fail only because of the extra
+    /// schedules with a secondary or a free fault. In those, a call therefore keeps the environment that first ran it.
     fn sender(&self, cx: &AttemptCx) -> Arc<dyn AnyStep> {
         let mut senders = self.first_senders.lock().unwrap_or_else(PoisonError::into_inner);
         let call = (cx.run, cx.call, self.contract().name);

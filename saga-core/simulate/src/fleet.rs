@@ -1,4 +1,6 @@
 //! The workers of one execution. A worker that dies, stalls or stops is replaced. The newest worker starts the run.
+//!
+//! A worker's *generation* is the version of the code that it runs: old or new.
 
 use super::context::Context;
 use super::events::handovers;
@@ -25,6 +27,7 @@ pub(crate) struct Fleet<'a> {
     first_senders: FirstSenders,
     /// Worker `n` is at index `n - 1`.
     workers: Vec<(Arc<Engine<()>>, Generation)>,
+    /// The task in which a worker starts the run, or the runs of a cron schedule.
     starting: Option<JoinHandle<bool>>,
     /// Whether the run was ever created. Stays `true` after the run is archived.
     pub(crate) has_started: bool,
@@ -59,6 +62,7 @@ impl<'a> Fleet<'a> {
             tokio::time::sleep_until(until).await;
             self.workers[number as usize - 1].0.renew_now();
         }
+        // Stop the workers that an event or a fault has asked to stop, and then replace the missing ones.
         let (stopping, generations) = {
             let mut record = context.record();
             (record.stopping.take(), record.rollout.generations())
@@ -78,6 +82,7 @@ impl<'a> Fleet<'a> {
                 self.starting = None;
             }
         }
+        // Have the newest worker start the run, unless it exists or a start is in progress.
         let is_starting = self.starting.as_ref().is_some_and(|starting| !starting.is_finished());
         let Some((worker, generation)) = self.workers.last().cloned() else { return Ok(()) };
         #[cfg(feature = "schedules")]

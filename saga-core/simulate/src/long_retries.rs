@@ -1,4 +1,4 @@
-//! Search-space reduction for patient retry policies.
+//! Search-space reduction for retry policies with many attempts.
 //!
 //! A step that fails every time makes dozens of attempts that differ only in their number. All of them run, but only
 //! the first few and the last are choice points. This applies to `Explore::default_retry` and to `Retry::PATIENT`. With

@@ -84,6 +84,7 @@ impl Pace {
         self.polled.contains_key(&run)
     }
 
+    /// Returns the time since the last change, or since the last expiry of a rate if that is later.
     fn quiet_for(&self, now: Timestamp) -> Duration {
         now.since(self.rates.iter().copied().filter(|at| *at <= now).fold(self.changed, Timestamp::max))
     }
@@ -109,6 +110,7 @@ impl Pace {
 
     /// Returns how long to delay a register read, unless something changes first.
     pub(crate) fn throttle(&self, now: Timestamp) -> Option<Duration> {
+        // Each delay is as long as the idle time so far, so the interval between reads doubles.
         let quiet = self.idle_for(now);
         let next_rate = self.rates.iter().filter(|at| **at > now).min().map(|at| at.since(now));
         if quiet > UNTHROTTLED { Some(next_rate.map_or(quiet, |next| next.min(quiet))) } else { None }

@@ -2,6 +2,9 @@
 //!
 //! Random schedules and replays keep all choices. Except for disconnects, kills and secondary faults, the search omits
 //! faults only after a schedule's first event.
+//!
+//! A *secondary* fault is one that the search tries after all other schedules (`Choice::is_secondary`). A saga is
+//! *contested* if its runs can compete for a limit or for an `exclusive` or `once` key.
 
 use super::choice::Choice;
 use super::choice::event::{Event, Kind};

@@ -65,6 +65,7 @@ impl Runs {
     /// Iterates over the run and the runs that led to it: parents, earlier turns, and those that detached one.
     pub(crate) fn origins(&self, id: RunId) -> impl Iterator<Item = RunId> {
         std::iter::successors(Some(id), |id| {
+            // The start key of a child or a detached run begins with the ID of the run that started it, and a colon.
             let run = self.by_id(*id)?;
             run.previous_turn.or_else(|| original_key(&run.row.key, run.id).split_once(':')?.0.parse().ok())
         })

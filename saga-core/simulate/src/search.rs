@@ -53,7 +53,9 @@ pub(crate) struct Search {
     budget: Budget,
     pub(crate) known: ExploredStates,
     graph: StateGraph,
+    /// The state at the first choice point, which is the root of `graph`.
     first: Option<u64>,
+    /// The waiting schedules by rank: whether they have a secondary choice, and then their total cost.
     queue: BTreeMap<(bool, usize), VecDeque<Candidate>>,
 }
 
@@ -107,6 +109,7 @@ impl Search {
                 self.queue.entry(next.schedule.rank()).or_default().push_back(next);
             }
         }
+        // Add the path to the graph. Each choice leads to the next state, and the last to an explored state or an end.
         self.first = self.first.or(path.first().map(|(state, _)| *state));
         let end = match explored {
             Some(state) => Next::State(state),

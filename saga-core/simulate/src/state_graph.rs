@@ -35,6 +35,7 @@ impl StateGraph {
                 self.0.get(&state).into_iter().flatten().filter(|(choice, _)| budget.covers(choice.cost()));
             let edges: Vec<(Budget, &Next)> =
                 affordable.map(|(choice, next)| (budget.minus(choice.cost()), next)).collect();
+            // On the first visit, push the successors and come back when they are counted. Then sum their counts.
             if entered.insert((state, budget)) {
                 let successors = edges.iter().filter_map(|(left, next)| match next {
                     Next::State(next) => Some((*next, *left)),

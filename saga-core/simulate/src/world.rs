@@ -19,6 +19,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// The start key of the explored run, which makes a retried start idempotent.
 pub(crate) const KEY: &str = "simulated";
 
+/// The function passed to `.keys(..)`, which transforms a key as the steps do. It is unrelated to `KeyForm`.
 pub(crate) type Form = Arc<dyn Fn(&str) -> String + Send + Sync>;
 
 /// The effects that exist in the simulated services, by idempotency key or by record ID.
@@ -59,6 +60,7 @@ struct Ledger {
     accesses: u64,
     /// The keys passed to `apply` and `add`, in call order.
     sent: Vec<String>,
+    /// The steps that use the world themselves, so that the simulator models no effects for them.
     users: BTreeSet<StepPath>,
     /// The steps that have called [`World::send`] or [`World::query`].
     network_users: BTreeSet<StepPath>,
@@ -356,6 +358,7 @@ impl World {
         effect.count = u32::from(!effect.reverted);
     }
 
+    /// Returns a copy of the world without the effects of the requests with these names.
     pub(crate) fn without(&self, keys: &[String]) -> World {
         let all = self.0.locked();
         let mut effects = all.effects.clone();
@@ -367,6 +370,7 @@ impl World {
         World(Arc::new(Shared { ledger, form: self.0.form.clone(), states: self.0.states.clone() }))
     }
 
+    /// Returns how many requests were sent under a name that starts with `key`.
     pub(crate) fn sent(&self, key: &str) -> u32 {
         let ledger = self.0.locked();
         ledger.sent.iter().filter(|sent| ledger.name_of(sent).starts_with(key)).count().try_into().unwrap_or(u32::MAX)

@@ -45,6 +45,7 @@ impl Adoptable {
     pub(crate) async fn adopt(&self, context: &Context, event: Event) {
         let steps = || self.0.iter().filter(|(call, ..)| *call <= event.call());
         let key = |call: CallNumber| format!("adopted-{call}");
+        // With `AdoptInDoubt`, the last step is adopted without an output, although its effect exists.
         let is_known = |call| event.kind == Kind::Adopt || call < event.call();
         let evidence = steps().map(|(call, step, output)| {
             (step.name, key(*call), if is_known(*call) { Some(output.clone()) } else { None })

@@ -41,6 +41,7 @@ fn can_overlap(context: &Context) -> bool {
     is_deployed(context) && context.record().handed_over.is_empty()
 }
 
+/// Offers the deploy, if the run has started and only old workers have run so far.
 pub(super) fn next_step(context: &Context, runs: &Runs) -> Option<Event> {
     if context.record().rollout == Rollout::Before && !runs.is_empty() { Some(Kind::Deploy.event()) } else { None }
 }
@@ -77,6 +78,7 @@ fn advance(record: &mut Record, kind: Kind) {
         Kind::Deploy => record.rollout = Rollout::Deployed,
         Kind::Overlap => record.rollout = Rollout::Overlap,
         Kind::Rollback => (record.rollout, record.stopping) = (Rollout::RolledBack, Some(Generation::New)),
+        // `Restart`: the current workers stop cleanly, and others of the same generation replace them.
         _ => {
             record.restarts += 1;
             record.stopping = record.rollout.generations().first().copied();

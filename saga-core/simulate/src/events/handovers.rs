@@ -2,6 +2,9 @@
 //!
 //! A hand-over has no choice points, and no event occurs until it is over. So it adds no schedules, and the state hash
 //! and the invariants of idle workers never see one.
+//!
+//! The test's signals have the types of the new code, so an old worker may be unable to read them. An *overlap* is the
+//! stage of a deploy in which old and new workers both run.
 
 use crate::choice::Choice;
 use crate::choice::event::Kind;
@@ -40,6 +43,7 @@ pub(crate) fn note_append(context: &Context, append: &Append) {
         }
         return;
     }
+    // The simulator also posts malformed signals on purpose. No worker can read those, so they imply no deploy.
     let is_unreadable_for_all = matches!(
         context.chooser.last_choice(),
         Some(Choice::Event(event)) if matches!(event.kind, Kind::UnreadableSignal | Kind::UnreadableFromProgram)
@@ -47,14 +51,16 @@ pub(crate) fn note_append(context: &Context, append: &Append) {
     let mut record = context.record();
     record.handed_over.insert(append.run);
     record.allow_delays_until(context.now().plus(LONGEST_HANDOVER));
-    // The test's signals have the new types, so one that arrives before `deploy` shows that the deploy has begun.
+    // Only old workers run before the `deploy` event. If one of them leaves a run, say because a signal has a variant
+    // that only the new code knows, then new code has sent that signal, so the deploy has in fact begun.
     let has_deploy_begun = record.rollout == Rollout::Before && !is_unreadable_for_all;
+    // In that case, and in an overlap, an old worker would make the next claim. `Deployed` lets only new workers claim.
     if has_deploy_begun || record.rollout == Rollout::Overlap {
         record.rollout = Rollout::Deployed;
     }
 }
 
-/// Whether a run waits for the claim that follows a hand-over.
+/// Whether an old worker has left a run that is still waiting for its next claim.
 pub(crate) fn is_under_way(context: &Context, runs: &Runs) -> bool {
     let record = context.record();
     let mut left = record.handed_over.iter().filter_map(|run| runs.by_id(*run));

@@ -94,6 +94,7 @@ pub(super) async fn send(context: &Context, run: RunId, message: usize) -> Resul
         let last = record.messages.iter().rfind(|sent| (sent.run, sent.message) == (run, message));
         (format!("message {}", record.messages.len()), last.filter(|sent| sent.is_dropped).map(|sent| sent.id.clone()))
     };
+    // `None` means not sent or refused, `Some(false)` dropped as a duplicate, and `Some(true)` added to the inbox.
     let mut delivered = None;
     if let Some(id) = repeated {
         delivered = deliver(context, run, message, &id).await?;
@@ -128,8 +129,8 @@ pub(super) async fn resend(context: &Context, run: &RunSnapshot) -> Result<(), C
     Ok(())
 }
 
-/// Posts a signal that no type can deserialize. It bypasses the operator API, which rejects all but the
-/// values that only a custom `Deserialize` rejects.
+/// Posts a signal that no type can deserialize. It goes straight to the inbox, because the operator API would reject
+/// it. In production, a value gets past that API if only a custom `Deserialize` rejects it.
 pub(super) async fn send_unreadable(context: &Context, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
     let signals = context.declarations(run).map(|declared| declared.definition.signals()).unwrap_or_default();
     let wait = awaited(run).find(|(open, _)| *open == event.call());

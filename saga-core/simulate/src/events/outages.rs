@@ -26,6 +26,7 @@ pub(super) async fn perform(context: &Context, event: Event) -> Result<(), Clien
     let Some(breaker) = context.sagas.breakers().get(usize::from(event.run)).copied() else { return Ok(()) };
     let since = context.now();
     let kind = event.kind;
+    // A short downtime ends well within the time that a run may wait at the breaker. A long one outlasts it.
     let duration = match kind {
         Kind::Outage | Kind::LostReplies => breaker.max_wait / 12,
         _ => breaker.max_wait * 3 / 2,

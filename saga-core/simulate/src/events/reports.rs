@@ -189,6 +189,7 @@ fn key_as_sent(context: &Context, run: &RunSnapshot, call: CallNumber) -> String
     run.key_target(call).unwrap_or(KeyTarget::effect(run.id, call)).key_in(&effect_key(run, call), form)
 }
 
+/// Removes a confirmed effect from the world, and reveals that by a report, a dispute or both, depending on `kind`.
 async fn lose(context: &Context, run: &RunSnapshot, call: CallNumber, kind: Kind) -> Result<(), ClientError> {
     context.world.lose(&context.world_key(run, call));
     let at = {

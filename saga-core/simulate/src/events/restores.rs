@@ -6,6 +6,15 @@
 //! - *Late*: the workers continue without a recovery, but it starts before they send an effect or end a run.
 //! - With an *unaware worker*: the recovery has started, but a worker continues for some seconds without having read
 //!   it, and may double effects.
+//!
+//! In the last two cases, the simulator stores the recovery only afterwards. Two fields of `Backups` track the time in
+//! between. First, the restore sets `unnoticed` to the backup's time, which is the start of the *lost period*. While it
+//! is set, each commit of a worker passes through `fate_of_commit`. Next, an unaware worker's first commit sets
+//! `unread` to the current time, at which the recovery counts as started. A late recovery never sets it.
+//!
+//! Finally, when a commit's fate ends the worker or the runs are idle, `start_late` kills the workers, clears both
+//! fields and stores the recovery. Its lost period lasts from `unnoticed` to `unread`, or until now if `unread` is not
+//! set.
 
 use crate::backups::{Loss, LostCall, MAX_RESTORES};
 use crate::choice::Choice;
@@ -24,8 +33,8 @@ use saga_store::backend::Operation;
 use saga_store::{NewEntry, Write, recovery};
 use std::time::Duration;
 
-/// Separates the commits before a late recovery from the backup and from the recovery, although virtual time stands
-/// still.
+/// Virtual time does not advance by itself between commits. The clock skips this much so that the backup, the commits
+/// after the restore and the start of the recovery have distinct timestamps.
 const TICK: Duration = Duration::from_millis(1);
 
 /// Returns a restore of each backup, unless the execution has had all its restores.
@@ -114,7 +123,8 @@ fn add_transactional_effects(context: &Context, restored: &Runs) {
 }
 
 /// Chooses how the operator starts the recovery, and stores it. If it starts late or with an unaware worker,
-/// [`start_late`] stores it instead.
+/// [`start_late`] stores it instead, by calling this function again without `may_be_late`. `since` is the time of the
+/// restored backup.
 async fn start_recovery(
     context: &Context,
     mut loss: Loss,
@@ -132,6 +142,7 @@ async fn start_recovery(
         until = backups.unread.take().unwrap_or(until);
         backups.loss = Some(loss);
         if is_chosen(Kind::LateRecovery) || is_chosen(Kind::UnawareWorker) {
+            // Store no recovery yet, so that the next workers run without one.
             backups.unnoticed = Some(since);
             context.clock.skip(TICK);
             return Ok(());
@@ -174,7 +185,7 @@ fn is_single_sequential_run(context: &Context) -> bool {
     starts_no_run && !context.has_branches && !context.is_scheduled
 }
 
-/// Records the start of an attempt, if its worker is unaware.
+/// Records that an unaware worker repeats a step or an undo that was already sent before the restore.
 pub(crate) async fn note_attempt(context: &Context, phase: Phase, key: &str) {
     // The attempt may be an undo that removes one of two effects, so count them first.
     note_doubles(context).await;
@@ -206,7 +217,8 @@ async fn note_doubles(context: &Context) {
     }
 }
 
-/// Replaces the workers that know of no recovery with ones that do. Returns whether there were any.
+/// Stores a postponed recovery, and kills the workers that ran without it. The driver replaces them with workers that
+/// read it. Returns `false` if no recovery was postponed.
 pub(crate) async fn start_late(context: &Context) -> bool {
     note_doubles(context).await;
     let Some(since) = context.backups().and_then(|mut backups| backups.unnoticed.take()) else { return false };
@@ -229,7 +241,7 @@ async fn recover_advanced_runs(context: &Context, since: Timestamp) -> Result<()
     {
         loss.unguarded = unguarded.iter().map(|listed| listed.run).collect();
     }
-    // Simulated workers lack the task that does this.
+    // A real worker wakes these runs in a background task, which simulated workers lack.
     let Some(recovery) = recovery::of(&*context.store).await? else { return Ok(()) };
     Client::new(context.store.clone()).wake_changed_runs(recovery.lost).await
 }
@@ -258,6 +270,7 @@ pub(crate) async fn fate_of_commit(context: &Context, writes: &[Operation]) -> C
 async fn choose_for_unaware_worker(context: &Context) -> CommitFate {
     let now = context.now();
     let until = context.backups().map_or(now, |mut backups| *backups.unread.get_or_insert(now));
+    // The first commit has just set `unread`. Move the clock on, so that the commit comes after the recovery's start.
     if now == until {
         context.clock.skip(TICK);
     } else if now > until.plus(PROPAGATION) {
@@ -271,7 +284,8 @@ async fn choose_for_unaware_worker(context: &Context) -> CommitFate {
     }
 }
 
-/// A late recovery starts before a run sends an effect or ends, so it has to prevent all harm.
+/// Picks the last moment for a late recovery: before a run sends an effect or ends. No harm is done by then, so the
+/// invariants can require the recovery to prevent all of it. The strictest fate among the entries applies.
 async fn classify_before_late_recovery(context: &Context, writes: &[Operation]) -> CommitFate {
     let [write] = writes else { return CommitFate::IsTooLate };
     let Some(Write::Append(append)) = write.as_write() else { return CommitFate::IsTooLate };

@@ -1,4 +1,7 @@
 //! Review decisions. The simulated operator marks a step only with its true outcome, but tries all other decisions.
+//!
+//! To *mark* a step is to state its outcome: applied, not applied or undone. A *holder* is the call that has the `once`
+//! claim which the reviewed call conflicts with.
 
 use super::{pauses, reports};
 use crate::choice::Choice;
@@ -45,6 +48,7 @@ pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> O
     let mut options: Vec<Choice> = [Choice::Nothing].into_iter().chain(events.into_iter().map(Choice::Event)).collect();
     // Always decide this non-blocking review in the search. Leaving it open would only double the later states.
     if Code::of(&review.last) == Some(Code::AmountDiffers) {
+        // Move `Nothing` to the end, so that the first decision becomes the default.
         options.rotate_left(1);
         options.truncate(if context.chooser.is_searching() { 1 } else { options.len() });
     }

@@ -1,4 +1,7 @@
 //! Carries the HTTP requests of one attempt to the mocks, and injects faults on the way.
+//!
+//! A *write* is a request with an effect. The *world* is the simulator's ledger of effects. A mock or a step may update
+//! it directly. Otherwise, the simulator infers the effects from the mock's responses.
 
 use super::exchange::{Exchange, json};
 use super::mocks::Traffic;
@@ -69,6 +72,10 @@ impl HttpAttempt {
         step: Arc<dyn AnyStep>,
         input: &AttemptInput,
     ) -> Arc<Self> {
+        // A step that puts `SystemTime::now()` in its request sends another body with each retry in production, but
+        // simulated attempts fall within one real second. So if an earlier write seems to contain a time, wait for the
+        // next real second before the retry. That is slow, so it stops once a retry has passed the comparison after
+        // such a wait: `carry` then adds the step to `timeless`. Until then, the step is "unproven".
         let is_unproven = link.cx.attempt > 1 && !traffic.timeless().contains(&(link.contract.function(), link.phase));
         let has_ticked = is_unproven
             && link.phase != Phase::Check
@@ -132,6 +139,7 @@ impl HttpAttempt {
         })
     }
 
+    /// Checks a request, chooses its fault, and returns the reply that the step sees.
     async fn carry(self: Arc<Self>, outgoing: Outgoing) -> Reply {
         let link = &self.link;
         let has_effect = outgoing.has_effect;
@@ -161,6 +169,7 @@ impl HttpAttempt {
                 let _ = self.before_delete.set((exchange.describe(), before));
             }
         }
+        // Choose a fault. `extra` has the faults that are specific to HTTP.
         let mut extra = vec![Choice::Garbled, Choice::ProxyNotFound, Choice::BadGateway];
         if has_effect {
             extra.push(Choice::GatewayTimeout);
@@ -171,6 +180,7 @@ impl HttpAttempt {
         if is_lost || matches!(choice, Choice::Late | Choice::InProgress) {
             self.exchanges().push(exchange.clone());
         }
+        // These faults keep the request from reaching the mock, for now or for good.
         let response = match choice {
             Choice::Unreachable => return Err(TransportError::NotSent("connection refused".to_owned())),
             Choice::Throttled => return Ok(error_response(StatusCode::TOO_MANY_REQUESTS)),
@@ -193,6 +203,7 @@ impl HttpAttempt {
             }
             _ => self.deliver(&service, exchange.clone()).await?,
         };
+        // The mock has answered. The remaining faults lose or damage its response, or deliver the request twice.
         link.sent()[index].was_rejected = response.status().is_client_error();
         match choice {
             Choice::ReplyLost => Err(TransportError::Interrupted("connection reset by peer".to_owned())),
@@ -240,13 +251,17 @@ impl HttpAttempt {
         let world = &self.link.context.world;
         let accesses = self.link.context.world.accesses();
         let Ok(response) = self.deliver(&service, exchange.clone()).await else { return };
+        // If the mock called the world during the delivery, as with `world.apply(key)`, or the step is known to use the
+        // world, the effect is already recorded. Otherwise, infer it from the response, which no attempt is left to
+        // read.
         if world.accesses() == accesses && !world.is_used_by(self.link.contract.function()) {
             self.record_unseen(&Exchange { response: Some(response), ..exchange }).await;
         }
         self.has_unrecorded_write.store(false, Ordering::Relaxed);
     }
 
-    /// Records a request of the step whose response the step has not seen.
+    /// Records the effect of a request whose response the step has not seen, such as one whose reply was lost. Runs the
+    /// step again against the recorded responses (a *playback*) to learn whether it would have read a success.
     async fn record_unseen(&self, exchange: &Exchange) {
         let is_context = |other: &&Exchange| other.response.is_some() && !other.has_same_target(exchange);
         let recorded = self.exchanges().iter().filter(is_context).chain([exchange]).cloned().collect();

@@ -44,8 +44,10 @@ pub(super) fn record_step(
     let must_not_repeat = link.contract.idempotency == Idempotency::NotIdempotent;
     let is_replayed = link.contract.idempotency == Idempotency::ByKey;
     let evidence = |first: Option<&Payload>| Evidence { outputs_differ: first != Some(output), is_replayed };
+    // Decide whether this response shows an additional effect. `None` means that no earlier request took effect.
     let is_new = match first_applied(link, traffic, exchange, Some(output)) {
-        // The step has found an effect that it learned of in no other way, as in an "already exists" response.
+        // The step reads a rejection such as "409 already exists" as a success, so the effect must exist. Add it unless
+        // the world has it already.
         None if !exchange.was_accepted() => !world.has_effect(&name),
         // The service has seen the key before the undo, so this response is a replay.
         None if is_replayed && world.was_reverted(&name) && traffic.with_history(key, |known| known.is_uncertain()) => {

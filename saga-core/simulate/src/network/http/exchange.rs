@@ -35,7 +35,8 @@ impl Exchange {
         self.outgoing.key_origin == KeyOrigin::Derived
     }
 
-    /// Ignores a difference that the client has made, which is no mistake in the user's code. The mock still sees it.
+    /// Whether both requests have the same key. A key that the HTTP client has derived matches any other, because a
+    /// difference there is no mistake in the user's code. The mock still sees the difference.
     pub(super) fn has_same_key(&self, other: &Exchange) -> bool {
         self.key() == other.key() || self.has_derived_key() || other.has_derived_key()
     }

@@ -24,6 +24,8 @@ pub(super) struct Evidence {
     pub(super) is_replayed: bool,
 }
 
+/// Whether `second`, a repetition of `first`, has created another effect. Compares the `id` in the two responses, or
+/// else their `Location` headers, or else the fields that a replay would leave unchanged.
 pub(super) fn is_another(first: &Exchange, second: &Exchange, evidence: Evidence) -> bool {
     if !first.was_accepted() || second.has_idempotent_method() {
         return false;

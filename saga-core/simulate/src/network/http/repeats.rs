@@ -46,6 +46,7 @@ pub(super) fn check_retry(link: &Link, history: &[Exchange], new: &Exchange) -> 
         return None;
     }
     others.retain(|other| !own.iter().any(|write| is_same(write, other)));
+    // The counterpart is the closest match: prefer the same target, and then the same body (`false` sorts first).
     let other = *others.iter().min_by_key(|other| (!other.has_same_target(new), !other.has_same_body(new)))?;
     // A late request arrives after its retry.
     let (earlier, new) = if other.attempt <= new.attempt { (other, new) } else { (new, other) };
