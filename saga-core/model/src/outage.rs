@@ -3,6 +3,9 @@
 //! Calls then wait in a queue, and each attempt needs a *pass*. The breaker issues one pass per probe interval, and two
 //! for each answer from the service. Traffic therefore doubles in each round, but only as fast as the service answers.
 //! The breaker closes when it has more passes than waiting calls.
+//!
+//! Passes are issued in *rounds*. A *probe* is the one attempt that a round admits while no answer has earned a pass. A
+//! *fragile* call is one that is not simply repeated after an unknown outcome, so it makes a costly probe.
 
 use crate::contract::Breaker;
 use crate::run::Timestamp;
@@ -156,6 +159,8 @@ impl Outage {
 
     /// Returns a probe interval that doubles with each failed probe.
     pub fn growing_interval(&self, breaker: Breaker) -> Duration {
+        // The next interval is the time from `start` to the last probe, so probes at 10 s and 20 s are followed by
+        // probes at 40 s and 80 s.
         let start = self.maintenance_until.map_or(self.opened, |until| until.max(self.opened));
         self.issued.since(start).clamp(breaker.probe_interval, breaker.max_probe_interval())
     }
@@ -185,6 +190,7 @@ impl Outage {
         let is_fragile_due = now.since(last_fragile) >= breaker.max_probe_interval() && outage.issued > last_fragile;
         let probes_fragile =
             queue.iter().all(Demand::is_fragile) || is_fragile_due && queue.iter().any(Demand::is_fragile);
+        // Hand out the passes in the order of the queue.
         let (mut left, mut passes) = (outage.max_passes(), Vec::new());
         for demand in queue {
             let count =
@@ -196,6 +202,7 @@ impl Outage {
             passes.push(count);
         }
         outage.issued = now;
+        // Close the breaker if the service has earned the maximum, or if passes are left over.
         if std::mem::take(&mut outage.earned) == MAX_PASSES || left > 0 {
             *state = None;
         }

@@ -1,4 +1,7 @@
 //! The record that a store has lost commits. It is an input of [`decide`](crate::decide).
+//!
+//! A restore from a backup loses the latest commits, so a run may have sent requests that its journal no longer shows.
+//! A *recovery* records the period of that loss.
 
 use crate::exchange::{Code, FailureReport};
 use crate::run::Timestamp;

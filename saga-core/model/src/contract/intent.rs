@@ -1,4 +1,7 @@
 //! The declarations that relate a step to other steps: `requires`, `provisional` and `keeps`.
+//!
+//! A step's *evidence* is the `Done<..>` value that it returns. A later step *consumes* it by taking it by value, as
+//! the capture of a payment consumes its hold. `inputs.0` holds the contract's private fields.
 
 use super::{StepContract, StepName};
 

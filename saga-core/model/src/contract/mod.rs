@@ -1,6 +1,9 @@
 //! Step contracts: the reversibility, idempotency, retry policy and limits that a step declares.
 //!
 //! A contract is a constant that `#[step]` generates next to the step.
+//!
+//! The accessors read `self.inputs.0`, which holds all of a contract's private fields and not only the names of its
+//! inputs. `outline::PrivateFields` explains why.
 
 mod breaker;
 mod class;
@@ -153,18 +156,18 @@ impl StepContract {
         !matches!(self.idempotency, Idempotency::NotIdempotent)
     }
 
-    /// Returns how long the remote service retains an idempotency key, if the step declares it. After that time, a
-    /// request with the same key may be executed again.
+    /// Returns the step's `ttl`, if it declares one: how long the remote service retains an idempotency key. After that
+    /// time, a request with the same key may be executed again.
     pub const fn remembered(&self) -> Option<Duration> {
         self.inputs.0.remembered
     }
 
-    /// Returns how long after the start of the step its effect can be undone, if the step declares a limit.
+    /// Returns the step's `expires_after`, if it declares one: how long after its start the effect can be undone.
     pub const fn undone_within(&self) -> Option<Duration> {
         self.inputs.0.undone_within
     }
 
-    /// Sets the durations that `ttl` and `undone_within` return. Used by generated code.
+    /// Records `ttl` and `expires_after`, which `remembered` and `undone_within` return. Used by generated code.
     #[doc(hidden)]
     pub const fn with_windows(mut self, remembered: Option<Duration>, undone_within: Option<Duration>) -> StepContract {
         (self.inputs.0.remembered, self.inputs.0.undone_within) = (remembered, undone_within);

@@ -26,6 +26,7 @@ impl StepContract {
         };
         let name = digit(*n2, 100) + digit(*n1, 10) + digit(*n0, 1);
         let inputs = digit(*i3, 1_000) + digit(*i2, 100) + digit(*i1, 10) + digit(*i0, 1);
+        // The flags and the two lengths take 15 bytes with their spaces. Each `split_at(1)` skips a space.
         let (name, rest) = outline.split_at(15).1.split_at(name);
         let (inputs, module) = rest.split_at(1).1.split_at(inputs);
         let module = module.split_at(1).1;

@@ -1,4 +1,7 @@
 //! The contract of a step that declares `transactional(own_connection)`. Used by generated code.
+//!
+//! A *barrier row* records the step's key in the same transaction as its effect. `inputs.0` holds the contract's
+//! private fields.
 
 use super::duration::LONGEST;
 use super::{DEFAULT_CHECKS, StepContract, Verification};

@@ -1,4 +1,7 @@
 //! The time for which an unanswered request can still take effect.
+//!
+//! That time is the request's *quiet period*. With a `timeout` of 30 s and a `settle` of 10 s, a check that finds
+//! nothing proves nothing until 40 s after the attempt has started.
 
 use super::StepContract;
 use crate::run::Timestamp;

@@ -7,6 +7,7 @@ impl StepContract {
     #[doc(hidden)]
     pub const fn inheriting(self, wrapped: &StepContract) -> StepContract {
         let mut contract = StepContract { name: self.name, module: self.module, ..*wrapped };
+        // `inputs.0` holds a contract's private fields.
         let (own, fields) = (self.inputs.0, &mut contract.inputs.0);
         (fields.function, fields.consumed) = (own.function, own.consumed);
         fields.declared_retries.step |= own.declared_retries.step;

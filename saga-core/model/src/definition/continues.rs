@@ -100,6 +100,7 @@ impl Definition {
         matches!(self.nodes[call].kind, NodeKind::Step(ours) if !same_text(ours.module, theirs.module) || !same_text(ours.function().1, theirs.function().1))
     }
 
+    /// Checks that this definition can make every sequence of calls that `old` can make.
     const fn compare<'a>(&self, old: &'a Definition) -> Comparison<'a> {
         let (ours, theirs) = (Traces::of(self, true), Traces::of(old, true));
         let (theirs_with_items, equivalents) =
@@ -111,6 +112,7 @@ impl Definition {
         // Caches, because the arms of a `match` in a loop all lead to the same nodes.
         let mut compared = [(NodeSet::NONE, NodeSet::NONE); 2];
         let mut followed = [(NodeSet::NONE, NodeSet::NONE); 2];
+        // `pairs[done..known]` is the queue of a breadth-first search.
         let (mut known, mut done, mut appends) = (1, 0, false);
         while done < known {
             let (from, nodes, _) = pairs[done];
@@ -124,6 +126,7 @@ impl Definition {
                     0 => Exit::Outcome(Follow::Done),
                     _ => Exit::Outcome(Follow::Refused),
                 };
+                // The slot in the caches: 0 after a completed call, and 1 after a refused one.
                 let side = number % 2;
                 number += 1;
                 let next = if !is_fork && followed[side].0.is(nodes) {
@@ -145,6 +148,7 @@ impl Definition {
                     continue;
                 }
                 compared[side] = (targets, next);
+                // Each call that the old version can make next needs an equivalent here. Queue the pairs that are new.
                 while let Some(to) = targets.pop() {
                     let (matching, mut seen) = (next.and(equivalents[to]), latest[to]);
                     if matching.is_empty() {
@@ -230,6 +234,7 @@ impl Traces {
         let none = [NodeSet::NONE; LONGEST_BODY];
         let mut traces =
             Traces { calls: NodeSet::NONE, loops: NodeSet::NONE, ends: NodeSet::NONE, next: none, entering: none };
+        // First classify the nodes. A silent node, such as an `if`, leaves nothing in a journal.
         let (mut silent, mut silent_count, mut node) = ([0; LONGEST_BODY], 0, definition.nodes.len());
         while node > 0 {
             node -= 1;
@@ -252,6 +257,7 @@ impl Traces {
                 (traces.calls, traces.next[node]) = (traces.calls.with(node), NodeSet::one(node));
             }
         }
+        // Then give each silent node the calls and ends of its successors, until nothing changes.
         traces.entering = traces.next;
         let mut changed = true;
         while changed {

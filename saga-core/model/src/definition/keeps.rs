@@ -1,4 +1,7 @@
-//! The effects that may not remain when a body succeeds. The compiler and `decide` share these rules.
+//! The effects that must not remain when a body succeeds. The compiler and `decide` share these rules.
+//!
+//! A *provisional* effect, such as a hold on a card, must be consumed or undone before the body returns `Ok`, unless
+//! the saga lists its step in `keeps(..)`.
 
 use super::const_str::{is_among, same_text};
 use super::{Definition, NodeKind};

@@ -5,6 +5,7 @@ use super::{Definition, NodeKind, On};
 /// The largest number of nodes ("states" in error messages) in one saga body. Larger bodies do not compile: split them.
 pub const LONGEST_BODY: usize = 256;
 
+/// One bit for each node: nodes 0 to 127 in the first field, and 128 to 255 in the second.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct NodeSet(u128, u128);
 
@@ -57,10 +58,12 @@ impl NodeSet {
         self.0 | self.1 == 0
     }
 
+    /// Returns whether the sets have a node in common.
     pub(super) const fn meets(self, other: NodeSet) -> bool {
         self.0 & other.0 | self.1 & other.1 != 0
     }
 
+    /// Returns whether every node of `other` is in this set.
     pub(super) const fn covers(self, other: NodeSet) -> bool {
         other.0 & !self.0 | other.1 & !self.1 == 0
     }

@@ -1,5 +1,8 @@
 //! Facts about a body that `#[saga]` records in addition to its definition. Only the compile-time checks read them, so
 //! they are not part of the fingerprint. Used by generated code.
+//!
+//! *Evidence* is the `Done<..>` value that a step returns. A *part* is a `#[part]` function, whose nodes are inlined
+//! into its caller's graph. Each `u16` is the index of a node.
 
 use std::collections::BTreeMap;
 

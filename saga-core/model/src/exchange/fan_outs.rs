@@ -9,6 +9,8 @@ pub struct FanOuts(Vec<(CallNumber, u64)>);
 impl FanOuts {
     /// Adds a fan-out whose calls start at `first`, which is not below that of any earlier one.
     pub(super) fn add(&mut self, first: CallNumber, items: u64) {
+        // An earlier fan-out that is no wider can never be the widest again. The widths thus descend, and the first
+        // match in `widest_from` is the maximum.
         while self.0.pop_if(|(_, narrower)| *narrower <= items).is_some() {}
         self.0.push((first, items));
     }

@@ -1,4 +1,7 @@
 //! Gives a [`Position`] to each call whose number can depend on the order of replies.
+//!
+//! If two branches each wait for a reply, the branch that is answered first gets the next call number. A position
+//! counts within one branch, so it is the same in either order.
 
 use crate::identity::Position;
 use std::collections::BTreeMap;

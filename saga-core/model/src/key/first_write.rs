@@ -1,4 +1,7 @@
 //! The record by which a client compares a retry with the request that may have taken effect.
+//!
+//! A *write* is an HTTP request that can have an effect. The numbers here are digests of the values that their comments
+//! name.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,6 +1,9 @@
 //! The forms of an idempotency key: encoding a key in each form, and parsing it back to its call.
 //!
 //! Other systems store these keys, so **no encoding here may ever change**.
+//!
+//! A *form* is one spelling of a key: long, short or UUID. A *renewal* is an operator's replacement of a step's key. A
+//! *position* identifies a call whose number depends on the order of replies to concurrent branches.
 
 mod call_id;
 mod first_write;

@@ -26,6 +26,7 @@ pub(super) fn encode(target: KeyTarget) -> String {
             (partial_header(uuid), uuid)
         }
     };
+    // No integer holds 160 bits, so encode two halves of 80 bits, each as 16 digits.
     let halves = [(u128::from(header) << 48) | (uuid.as_u128() >> 80), uuid.as_u128() & ones(80)];
     let digits = halves.into_iter().flat_map(|half| (0..16).rev().map(move |digit| (half >> (5 * digit)) & ones(5)));
     digits.map(|digit| char::from(ALPHABET[digit as usize])).collect()

@@ -1,4 +1,7 @@
 //! The forms in which a key was used. A call keeps them, because a service treats another form as another key.
+//!
+//! A *form* is one spelling of an idempotency key: long, short or UUID. If a deploy changes a step from the long form
+//! to the UUID, the retry of an earlier attempt must still send the long form.
 
 use super::{FirstWrite, KeyForm, Operation};
 use serde::{Deserialize, Serialize};

@@ -161,11 +161,13 @@ impl Calendar {
         loop {
             let (before, offset) = (self.zone.to_offset(from.checked_sub(SECOND).ok()?), self.zone.to_offset(from));
             let first = |offset: Offset| self.pattern.find_next_occurrence(&offset.to_datetime(from), true).ok();
+            // The clocks go forward at `from`, and a scheduled time is in the gap, as 02:30 is if 02:00 becomes 03:00.
             if self.skipped == Skipped::RunAfter && before < offset && first(before)? < offset.to_datetime(from) {
                 return Some(ScheduledTime { instant: from, offset });
             }
             let local = first(offset)?;
             let instant = offset.to_timestamp(local).ok()?;
+            // `instant` assumes the current offset. If the clocks change before it, search again from that change.
             from = match self.zone.following(from).next().map(|change| change.timestamp()) {
                 Some(change) if change <= instant => change,
                 _ if self.is_chosen(local, offset) => return Some(ScheduledTime { instant, offset }),

@@ -252,6 +252,7 @@ impl Plan {
         if self.paused.is_some() {
             return Ok(());
         }
+        // The due times up to `late` are missed. Those after it are on time.
         let late = now.minus(self.declared.missed_after).min(until);
         let on_time = calendar.between(after.max(late), until);
         if let Some((first, last)) = calendar.between(after, late) {
@@ -315,6 +316,7 @@ impl Plan {
         let Declaration { cron, missed, missed_after, from, until, .. } = &self.declared;
         let (calendar, start, late) = (cron.calendar().ok()?, from.minus(MICROSECOND), lost.since.minus(*missed_after));
         let on_time = calendar.between(late.max(start), lost.until.min(*until));
+        // Under `RunLast`, the last missed time before the period may also have got its run during the period.
         let made_up = match missed {
             Missed::RunLast => calendar.between(start, late.min(*until)).map(|(_, last)| (last, last)),
             Missed::RunNone | Missed::RunAll => None,

@@ -52,6 +52,7 @@ impl JsonShape {
         if !self.fits_outside(&node) {
             return Err(Misfit { path: path.to_owned(), problem: Problem::Value(self.to_string()) });
         }
+        // The value has the right kind. Check its alternatives, required fields or keys, and then its elements.
         match (self.without_null(), &node) {
             (JsonShape::AnyOf(_), Node::Null) => {}
             (shape @ JsonShape::AnyOf(_), _) => {

@@ -1,6 +1,9 @@
 //! Infers the shape of a type by probing its `Deserialize` implementation, one path at a time.
 //!
 //! The result holds for every value of the type. Anything that cannot be established becomes [`JsonShape::Any`].
+//!
+//! A *probe* runs that implementation against a fake deserializer, which leads it to one path in the value. A *request*
+//! is what the type asks for there, such as a string. A *sample* is JSON that the type accepts at a path.
 
 use super::probe::{Kind, Origin, Outcome, Request, Segment};
 use super::recognition::recognize;
@@ -212,6 +215,8 @@ impl Explorer<'_> {
     }
 
     fn fields(&mut self, names: &'static [&'static str], request: &Request) -> Inferred {
+        // First infer each field, and group the aliases. A sample is the text `"name":value`, and whether that value is
+        // `null`.
         let (mut members, mut samples, mut identities) = (Vec::<Member>::new(), Vec::new(), Vec::new());
         for name in names {
             let identity = self.identity(name, request);
@@ -234,6 +239,7 @@ impl Explorer<'_> {
                 Vec::from_iter(rest.filter_map(|(_, sample)| Some(sample.as_ref()?.0.as_str()))).join(",")
             )
         };
+        // Then leave out one field at a time, to learn whether it is required.
         for (index, sample) in samples.iter().enumerate() {
             let tried = self.try_deserialize(&object_without(Some(index)));
             let missing = tried.as_ref().err().and_then(|error| error.strip_prefix("missing field `")?.split_once('`'));

@@ -146,6 +146,7 @@ impl Layout {
         node(self.undone[undo])
     }
 
+    /// Records the branch of the node `index`, whose innermost scope begins at the node `scope`.
     const fn add_to_branch(&mut self, definition: &Definition, index: usize, scope: usize) {
         let mut previous = index - 1;
         while previous != scope && self.scope[previous] as usize != scope {
@@ -162,6 +163,7 @@ impl Layout {
         self.branch[index] = if starts_branch { index as u16 } else { self.branch[previous] };
     }
 
+    /// Ends a scope at the node `last`, and returns the scope around it.
     const fn close(&mut self, scope: usize, last: usize) -> u16 {
         self.last[scope] = last as u16;
         let ends = self.ends_of(scope);
@@ -197,6 +199,7 @@ impl Layout {
         }
     }
 
+    /// Returns the slot of `by_name` that has this name, or else the free slot for it. Uses linear probing.
     const fn slot(&self, definition: &Definition, name: &str) -> usize {
         let (mut slot, mut bytes) = (0, name.as_bytes());
         while let [byte, rest @ ..] = bytes {

@@ -2,6 +2,9 @@
 //!
 //! A compound is a part, `join!`, `all!` or `first!`. Unlike a step or a child, a compound can return `Err` and leave
 //! the effects of its completed steps in place. Those steps may be in the failing branch or in a branch that succeeded.
+//!
+//! A step *consumes* an effect by taking its `Done<..>` by value. To *settle* an effect is to consume or undo it. A
+//! *turn* is one execution of an endless saga's body, up to `continue_as_new`.
 
 use super::Checked;
 use super::layout::Layout;
@@ -128,9 +131,11 @@ impl<'a> Search<'a> {
     /// Returns whether the body may keep or repeat an effect of a failed compound. An effect without an undo is meant
     /// to stay, so it counts only if it is repeated. `repeats` is whether a second call would redo the same work.
     pub(super) const fn is_half_done(checked: &'a Checked, compound: &Compound, repeats: bool) -> bool {
+        // First find the effects that are open inside the compound.
         let (definition, mut inside) = (checked.definition, Search::new(checked, Mode::Inside));
         inside.reached = NodeSet::one(compound.first);
         inside.run(compound.first, compound.last);
+        // Then carry them over its error exits, and follow them through the rest of the body.
         let mut after = Search::new(checked, Mode::AfterFailure(compound.first));
         let mut failing = compound.failing.and(inside.reached);
         while let Some(from) = failing.pop() {

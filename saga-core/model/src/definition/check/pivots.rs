@@ -40,6 +40,7 @@ impl Pivots {
             let mut index = 0;
             while index < count {
                 let (node, before) = (&nodes[index], pivots.before[index]);
+                // The pivot that the node passes on along its `Refused` edges, and along its other edges.
                 let [refused, otherwise] = match node.kind {
                     _ if before == UNREACHED => [UNREACHED; 2],
                     NodeKind::Step(contract) | NodeKind::Child { contract, .. } => [

@@ -3,6 +3,9 @@
 //! The graph has no values, so many of its paths cannot be taken: `if let Some(held) = held` has a path that skips the
 //! capture of a hold. The search therefore reports only what holds for all values, unless code is dead. `decide`
 //! enforces the rule itself.
+//!
+//! A *provisional* effect, such as that hold, must be *settled* before the body returns `Ok`: consumed by a later step,
+//! or undone. The saga's `keeps(..)` lists the exceptions.
 
 use super::Checked;
 use super::required::failed_block;
@@ -128,9 +131,11 @@ impl Checked {
         }
         let (settling, later) =
             (self.settling(call).or(conditions), definition.after(NodeSet::one(call), Follow::Done));
+        // Some node can settle the effect, so only a path that skips all such nodes leaks it.
         if later.or(layout.concurrent_with(call, layout.forks)).meets(settling) {
             return self.skipping_path(call, later, settling);
         }
+        // No node settles it. It leaks if the body can succeed without a failed `undo_on_error!` block on the way.
         let (mut marks, mut failed_blocks) = (nodes_where!(definition, NodeKind::Value(_)), NodeSet::NONE);
         while let Some(mark) = marks.pop() {
             if failed_block(layout, mark).is_some() {
@@ -167,6 +172,8 @@ impl Checked {
         if absent.meets(settling) {
             return None;
         }
+        // `succeeding` has the nodes that lead to `Ok`, but neither to a settling node nor, without a refusal, to an
+        // error. Look for an edge into them.
         let errors = nodes_where!(definition, Return(Returned::Err | Returned::Either));
         let succeeding = definition
             .leading_to(nodes_where!(definition, Return(Returned::Ok)), later, Follow::Done)

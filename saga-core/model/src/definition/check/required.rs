@@ -46,6 +46,7 @@ impl Missing {
         mut undos: NodeSet,
     ) -> Missing {
         let (nodes, count) = (definition.nodes, definition.nodes.len());
+        // First mark where steps become missing: all of them at the start, and the undone ones at each `undo`.
         let mut missing = [NodeSet::NONE; LONGEST_BODY];
         missing[0] = NodeSet::ALL;
         while let Some(undo) = undos.pop() {
@@ -64,6 +65,7 @@ impl Missing {
                 }
             }
         }
+        // Then propagate the sets along the edges, until nothing changes.
         let mut missing = Missing(missing, alternatives);
         let mut changed = true;
         while changed {
@@ -86,6 +88,7 @@ impl Missing {
         missing
     }
 
+    /// Returns the steps that are still missing after this edge.
     const fn on_edge(&self, definition: &Definition, layout: &Layout, from: usize, edge: usize) -> NodeSet {
         let (edge, before) = (&definition.edges[edge], self.0[from]);
         match (&definition.nodes[from].kind, edge.on) {
@@ -183,6 +186,7 @@ impl Missing {
                 concurrent.meets(calls.without(NodeSet::one(target))) && !is_in_own_branch(layout, target, calls);
             return (if is_in_another_branch { Cause::InAnotherBranch } else { Cause::CalledLater }, step);
         }
+        // A call of the step precedes `target`, so walk back to the node at which a path avoids it or loses its effect.
         let leading = definition.leading_to(calls, all.without(NodeSet::one(target)), Follow::Possible);
         let (mut on_a_path, mut node, mut cause) = (NodeSet::one(target), target, (Cause::BranchFailed, step));
         while node > 0 {

@@ -39,6 +39,7 @@ pub(in crate::definition) enum Violation {
     UndoTooLate,
 }
 
+/// The value in `Analysis::unmet` for a node that has no unmet requirement.
 const MET: u16 = u16::MAX;
 
 #[derive(Debug, Clone, Copy)]

@@ -1,4 +1,7 @@
 //! A definition reduced to the calls that a journal records, and to the orders in which they can occur.
+//!
+//! A *point* is a call in this graph. A *guard* is a `since` condition on an edge, which only runs that started with
+//! certain versions pass.
 
 use super::guards::{Guard, Guards};
 use crate::contract::{Idempotency, Reversibility};

@@ -1,4 +1,7 @@
 //! The edges of an inlined definition that depend on `since`.
+//!
+//! Such an edge has a *guard*. The edge into `if since(cx, 3).await { .. }` has one with version 3 and the answer
+//! `true`, so only runs that started with version 3 or later take it.
 
 use crate::definition::notes::SinceCalls;
 use serde::{Deserialize, Serialize};

@@ -7,6 +7,9 @@
 //!
 //! A type can declare that it accepts what it does not know, with a flattened map or with `#[serde(other)]`. Programs
 //! rely on both to take values from other services, so neither counts as unread.
+//!
+//! A *leaf* is an innermost value of the JSON, and a *place* is a path in it. A *suspect* is the place of a stored leaf
+//! that the type has not written again.
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "test code")]
@@ -137,6 +140,7 @@ impl Probe {
         suspects.into_iter().take(MAX_SUSPECTS).map(|(.., place)| place).collect()
     }
 
+    /// Returns the unknown field if the type ignores this place. That is the outermost field that it ignores.
     fn examine(&self, input: &'static str, place: &[Segment<'_>]) -> Option<Unread> {
         if self.notices(place, OTHER_VALUE) {
             return None;

@@ -1,4 +1,7 @@
 //! Converts the texts of a form to JSON. The JSON is built as text, so that numbers keep their digits.
+//!
+//! A *form* is the set of fields that an operator fills in for one value. Each text is looked up by the field's path,
+//! such as `address.city`.
 
 use super::controls::{Control, MAX_ROWS, Setting};
 use super::{Field, FieldError, FieldKind, Form, Input};

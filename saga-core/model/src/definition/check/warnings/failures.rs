@@ -1,4 +1,6 @@
 //! Effects that stay although a part, a fork, a block or the saga has failed.
+//!
+//! A *compound* is a part or a fork. It can return `Err` and leave the effects of its completed steps in place.
 
 use crate::definition::check::Checked;
 use crate::definition::check::open::{Compound, Search};

@@ -1,4 +1,6 @@
 //! Warnings about turns that start another endless saga, or never wait.
+//!
+//! A *turn* is one execution of an endless saga's body. It ends at `continue_as_new`, whose node is the marker `AGAIN`.
 
 use crate::definition::check::Checked;
 use crate::definition::markers::AGAIN;
@@ -36,6 +38,7 @@ impl Checked {
         let waits = waits.or(children);
         let after_a_wait = definition.after(waits, Follow::Possible);
         let (start, end_itself) = (NodeSet::one(0), NodeSet::one(end));
+        // The body normally waits, but a refusal skips the wait, and the next turn gets the same input.
         let retries_at_once = has_same_input
             && definition.reach(start, waits, Follow::Possible).meets(end_itself)
             && !definition.reach(start, waits, Follow::Done).meets(ends);
