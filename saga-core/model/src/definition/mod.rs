@@ -109,7 +109,7 @@ pub enum NodeKind {
     /// The body returns.
     Return(Returned),
     /// An awaited future that is neither a step nor a wait, which is always an error. The string selects the message:
-    /// `saga`, `part` or `continue_as_new` if one of those is misused, and empty for any other future.
+    /// `saga`, `part` or `again` (for `continue_as_new`) if one of those is misused, and empty for any other future.
     NotJournaled(&'static str),
 }
 

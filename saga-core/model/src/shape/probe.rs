@@ -12,6 +12,7 @@ use std::any::type_name;
 use std::cell::RefCell;
 use std::fmt;
 
+/// One step of the path from the root of a value to the place that is probed.
 #[derive(Debug, Clone)]
 pub(super) enum Segment {
     /// The value of the field or map entry with this name.

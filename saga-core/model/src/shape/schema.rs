@@ -94,6 +94,7 @@ impl JsonShape {
 /// Returns the alternatives of a pattern for the numbers from 1 to `max`.
 fn up_to(max: u128) -> String {
     let digits = max.to_string();
+    // For 255, the alternatives are the shorter numbers, then 100 to 199, 200 to 249, 250 to 254, and 255 itself.
     let shorter = (digits.len() > 1).then(|| format!("[1-9][0-9]{{0,{}}}", digits.len() - 2));
     let lower = digits.bytes().enumerate().filter_map(|(index, digit)| {
         let (lowest, rest) = (u8::from(index == 0), digits.len() - index - 1);

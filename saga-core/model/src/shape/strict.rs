@@ -49,6 +49,7 @@ impl JsonShape {
             (JsonShape::Formatted(format), node) => format.mistake(node),
             (JsonShape::AnyOf(_), node) => {
                 let fitting = shape.candidates(node).into_iter().filter(|shape| shape.fits(json, "").is_ok());
+                // The value has a mistake only if it has one under every alternative that it fits.
                 let mistakes: Option<Vec<String>> = fitting.map(|shape| shape.find_mistake(json, subject)).collect();
                 return mistakes?.into_iter().next();
             }
@@ -112,6 +113,7 @@ impl JsonShape {
         valid_json(text.as_bytes()).into_iter().for_each(|json| self.find_numbers(json, replace, &mut numbers));
         let (mut changed, mut copied) = (String::new(), 0);
         for (number, replacement) in numbers {
+            // `number` is a slice of `text`, so the distance between their addresses is its offset.
             let start = number.as_ptr().addr() - text.as_ptr().addr();
             changed.extend([&text[copied..start], &replacement]);
             copied = start + number.len();

@@ -51,6 +51,7 @@ fn unquoted(tree: ValueTree) -> Result<String> {
     }
 }
 
+/// The mode of serialization: `Value` for `ValueTree::of`, and `Key` for `ValueTree::of_key`.
 #[derive(Clone, Copy, Default, PartialEq)]
 enum TreeSerializer {
     #[default]
