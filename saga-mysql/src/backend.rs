@@ -1,4 +1,6 @@
 //! The backend: runs each request of the kernel on a connection of the right lane.
+//!
+//! A *lane* is a kind of work, such as commits or searches, with its own share of the connections.
 
 use crate::connection::{Fault, LOCK_BACKOFF, Lane, Sessions, work};
 use crate::isolation::{self, IsolationLevel};
@@ -136,6 +138,7 @@ impl MySqlBackend {
         let (sessions, worker, injected) = (&self.sessions, &worker, self.time.injected());
         let now = sessions.run(Lane::Leases, work!(pipeline, [] statements::now(pipeline, injected).await)).await?;
         let (until, started) = (now.plus(lease), Instant::now());
+        // Renew the runs that can be locked at once. `locked` gets the others, which are then retried.
         let all = work!(pipeline, [worker] {
             let runs = workers::renew(pipeline, &worker, until).await?;
             workers::renew_runs(pipeline, &worker, runs, until, false).await
@@ -148,6 +151,8 @@ impl MySqlBackend {
                 work!(pipeline, [worker, locked] workers::renew_runs(pipeline, &worker, locked, until, waits).await);
             (locked, waits) = (sessions.transact(Lane::Leases, rest).await?, false);
         }
+        // Read the leases back. If a run is still locked and has over half a lease left, fail, so that the caller tries
+        // again. Any other lease that was not extended is left out of the result, which reports it as lost.
         let read = work!(pipeline, [worker] workers::leases(pipeline, &worker).await);
         let (renewed, missed): (Vec<_>, Vec<_>) =
             sessions.run(Lane::Leases, read).await?.into_iter().partition(|(_, end)| *end >= until);
@@ -209,6 +214,8 @@ impl Backend for MySqlBackend {
 
     fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>> {
         let (time, lane) = (&self.time, if job.is_commit() { Lane::Commits } else { Lane::Writes });
+        // The first attempt of a commit assumes that the keys of new runs are free, which saves a lookup. If one is
+        // taken, the unique index rejects it, and the retry looks the keys up.
         let is_first_commit = Arc::new(AtomicBool::new(job.is_commit()));
         let run = work!(pipeline, [time, job, is_first_commit] {
             let mut tx = Tx::new(pipeline, time.injected());

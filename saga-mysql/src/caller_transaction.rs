@@ -61,6 +61,7 @@ async fn check(store: &MySqlStore, connection: &mut MySqlConnection) -> Result<(
         Ok(_) | Err(sqlx::Error::Database(_)) => return Err(no_transaction("begin()")),
         Err(error) => return Err(Fault::Sql(error).into()),
     }
+    // Run the same query on the store's connection and on the caller's, and compare the results.
     let select = &sql!("SELECT {IDENTITY}, @@autocommit = 1");
     let read = work!(own, [select] own.select::<(String, bool)>(select).await);
     let expected = store.sessions().run(Lane::Lookups, read).await?;

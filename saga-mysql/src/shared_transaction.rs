@@ -4,6 +4,9 @@
 //! snapshot, and its locking reads of missing rows take gap locks, which would block the starts of all other runs.
 //! Committed rows are therefore read on one of the store's own connections. The shared connection reads its own writes,
 //! and locks only rows that exist.
+//!
+//! In the names here, *committed* is a read on one of the store's connections, and *own* is one on the shared
+//! connection.
 
 use crate::connection::{Fault, Lane, Pipeline, Work, work};
 use crate::statements::Tx;
@@ -132,6 +135,7 @@ impl Transaction for SharedTx<'_> {
             // A step's own run exists. Under `SERIALIZABLE`, reading it before locking it could also deadlock.
             Load::Runs(runs) if runs == self.step.as_slice() => self.lock(runs.clone()).await,
             Load::Runs(runs) => {
+                // Find out which runs exist first, because locking a missing one would take a gap lock.
                 let existing: Vec<RunRow> = self.query(&Query::RunsById(runs.clone())).await?.into_vec()?;
                 self.lock(existing.iter().map(|row| row.run).collect()).await
             }
@@ -144,6 +148,7 @@ impl Transaction for SharedTx<'_> {
                 items.extend(self.committed(load).await?.into_vec::<(RunId, LoadedItem)>()?);
                 Ok(items.into())
             }
+            // Prefer committed rows. If there are none, this transaction may have written them itself.
             Load::RunsByKey(_) | Load::Reviews(_) | Load::JournalEnds(_) => match self.committed(load).await? {
                 rows if !rows.is_empty() => Ok(rows),
                 _ if let Load::RunsByKey(keys) = load => Ok(self.created(keys).await?.into()),

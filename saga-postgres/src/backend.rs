@@ -97,7 +97,8 @@ impl PgBackend {
             let work = work!(connection, [statements, ranges] registers::read(connection, &statements, &ranges));
             async move {
                 let mut connection = journals.lock().await;
-                // An idle worker's sweeps need no connection of their own.
+                // An idle worker still reads registers periodically. If `journals` is closed, use the connection for
+                // claims when that is open and free, instead of opening another.
                 if let Some(claims) = claims.try_lock().ok().filter(|claims| claims.is_open() && !connection.is_open())
                 {
                     connection = claims;
@@ -207,6 +208,7 @@ impl Backend for PgBackend {
     }
 
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
+        // Choose the connection. A mutation of one statement needs no transaction.
         let (dedicated, is_one_statement) = match mutation {
             Mutation::SwapRegister { name, expected, value } => {
                 return Box::pin(self.swap_register((name, expected, value)));
@@ -257,6 +259,8 @@ impl Backend for PgBackend {
             let has_limits = claim.limits.counts_leases();
             let mut dedicated = self.claims.lock().await;
             let (statements, clock) = (self.statements(), self.reading());
+            // Other workers' leases are compared with this time. It leaves out a recent jump of the clock, which would
+            // otherwise expire all of them at once.
             let lease_time = match (self.clock.as_deref().zip(clock), self.lease_clock.cached()) {
                 (Some((injected, now)), _) => self.lease_clock.injected(injected, now, claim.lease),
                 (None, Some(lease_time)) => lease_time,

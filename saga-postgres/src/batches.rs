@@ -11,6 +11,7 @@ use tokio::sync::oneshot;
 /// The weight of a request is the number of rows that it can read or write.
 const GROUPING: Grouping = Grouping { largest: 2_000, second_from: None };
 
+/// A request of type `Q`, and the channel for its answer of type `A`.
 type Job<Q, A> = (Q, oneshot::Sender<Result<A, StoreError>>);
 
 /// The waiting requests of one kind. Clones share them.

@@ -2,6 +2,9 @@
 //!
 //! Usually a claim has room for all due runs, and takes them in one statement. Otherwise a [`Backlog`] chooses them.
 //! Concurrent claims get disjoint runs, and together stay within each tenant's limit.
+//!
+//! In the statements, a *range* is the due runs of one definition from a given position (a due time and a run ID).
+//! `front` has the candidates or their bounds, `locked` the rows that could be locked, and `taken` the leased rows.
 
 use crate::claim_cursor::{ClaimCursor, Scanned};
 use crate::decode::{all, decode};
@@ -163,10 +166,12 @@ impl Claimer<'_> {
     /// Returns `None`, and leases nothing, if more runs are due than the claim can take.
     async fn claim_all(&mut self) -> Result<Option<Vec<Claimed>>, Fault> {
         let Claim { definitions, limit, lease, .. } = self.claim;
+        // Ask for one run more than the limit, to learn whether all due runs fit.
         let ranges = column(definitions, |row| (row, self.cursor.position(row, self.clock), limit.saturating_add(1)));
         let statement = self.bind_ranges(&CLAIM_ALL, &ranges).bind(interval(*lease)).bind(i64::from(*limit));
         let found = statement.fetch_all(&mut *self.connection).await?;
         // The trailing columns describe the whole claim. They are present even if no run was claimed.
+        // `left` is the first due run that was not taken, and `fits` says whether the claim had room for all.
         let (at, left, started, ended, fits): (_, _, _, Timestamp, bool) =
             decode(found.first().ok_or(sqlx::Error::RowNotFound)?, RANGE_COLUMN + 1)?;
         for (definition, from, _) in ranges {
@@ -201,6 +206,7 @@ impl Queues for Claimer<'_> {
         let mut found = Vec::new();
         for ((scan, (definition, from, _)), row) in scans.iter().zip(ranges).zip(&rows) {
             let runs = decode_due(row)?;
+            // Only a scan from the start of the queue finds the oldest due run, so only it may move the cursor.
             if scan.from.is_none() {
                 let (at, started, ended): (_, _, Timestamp) = decode(row, 5)?;
                 let left = runs.first().map(|run| run.position);

@@ -69,6 +69,7 @@ impl ClaimCursor {
     /// Records the result of a scan that started at `from`.
     pub(crate) fn record(&self, definition: &DefinitionRow, from: Option<Position>, scan: Scanned) {
         let mut floors = self.floors();
+        // A full scan, which has no `from`, schedules the next one. Any other scan keeps that time.
         let until = match (from, floors.remove(definition)) {
             (None, _) => Instant::now() + FULL_SCAN_INTERVAL.max(scan.took * FULL_SCAN_RATIO),
             // The server's clock was set back, so runs may become due before the floor. Discard the floor.

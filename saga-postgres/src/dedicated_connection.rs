@@ -55,6 +55,7 @@ pub(crate) struct DedicatedConnection {
     counter: Option<CommitCounter>,
 }
 
+/// The underlying connection: the store's own, or one from the pool.
 enum Link {
     Own(PgConnection),
     /// It counts as broken until its request has ended, so that an open transaction never returns to the pool.
@@ -206,6 +207,7 @@ impl DedicatedConnection {
         let request = Request(self);
         let outcome = request.0.attempt_transaction(work).await;
         if let Some(Open { link: Link::Borrowed(borrowed), .. }) = &mut request.0.connection {
+            // The transaction has ended, so the connection may return to the pool. A lost one is already closed.
             borrowed.is_broken = false;
         }
         outcome
@@ -232,6 +234,7 @@ impl DedicatedConnection {
         let outcome = match primary.with_timeout(begin_and_run(connection, work, begin)).await {
             Ok(value) => match primary.with_timeout(connection.execute("COMMIT")).await {
                 Ok(_) => Ok(value),
+                // The connection broke during `COMMIT`, so the server may or may not have committed. Ask it.
                 Err(fault) if fault.is_lost() => {
                     self.close();
                     return if self.was_committed().await? { Ok(value) } else { Err(fault) };

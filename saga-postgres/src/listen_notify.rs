@@ -111,6 +111,7 @@ impl Notifier {
         let awaited = self.local.notify_updated(runs, SystemTime::now());
         if !awaited.is_empty() {
             let pending = &mut locked(&self.pending).runs;
+            // Keep one run more than the limit, which marks the overflow.
             let capacity = MAX_RUNS + 1 - pending.len();
             pending.extend(awaited.into_iter().take(capacity));
             let _ = self.wake.try_send(());

@@ -53,6 +53,7 @@ pub(crate) async fn apply(
         }
         mutation => vec![statement(statements, mutation)?],
     };
+    // Only the row count of the last statement is kept. The mutations that need it have a single statement.
     let mut changed = 0;
     for statement in sequence {
         changed = statement.execute(&mut *connection).await?.rows_affected();

@@ -129,6 +129,7 @@ impl Pool {
     async fn attempt<T: Send>(&self, work: &impl Work<T>) -> Result<T, Fault> {
         let pool = self.clone();
         let mut borrow = Box::pin(async move { pool.borrow().await });
+        // Use whichever is available first: a pooled connection, or the fallback.
         let mut borrowed = tokio::select! {
             biased;
             borrowed = &mut borrow => borrowed?,

@@ -200,6 +200,7 @@ async fn apply(connection: &mut PgConnection, schema: &str) -> Result<(), Fault>
     );
     connection.execute(AssertSqlSafe(lock)).await?;
     let done = applied(connection, schema).await?.unwrap_or(0);
+    // Take the locks of the migrations that are still to come. A new store (`done` is 0) has no tables to lock.
     for (_, table, mode) in LOCKS.iter().filter(|(number, ..)| (1..*number).contains(&done)) {
         connection.execute(AssertSqlSafe(format!("LOCK TABLE {schema}.{table} IN {mode} MODE"))).await?;
     }

@@ -128,6 +128,7 @@ impl PgOptions {
             request_timeout: timeout,
             ..
         } = self;
+        // Creates a connection that caches its query plans. Each connection opens on first use.
         let planned = || {
             let mut dedicated = DedicatedConnection::to(&servers);
             dedicated.use_generic_plans();
@@ -135,6 +136,7 @@ impl PgOptions {
         };
         let (mut dedicated, mut claims) = (DedicatedConnection::to(&servers), planned());
         claims.prefer_ordered_indexes();
+        // Check the server, and then check or migrate the schema.
         if pool_only {
             verify_for_own_pool(&servers).await.map_err(Fault::into_store_error)?;
         } else {
@@ -149,6 +151,7 @@ impl PgOptions {
         newest.map_err(Fault::into_store_error)?;
         dedicated.use_generic_plans();
         dedicated.count_commits(&schema).await.map_err(Fault::into_store_error)?;
+        // The store is usable. The connection that made the checks becomes the writer's.
         let statements = Arc::new(Statements::new(&schema, !pool_only));
         let notifier = listen.then(|| Notifier::start(&servers, &schema));
         let cursor = ClaimCursor::new(notifier.clone());

@@ -69,6 +69,8 @@ const PARTS: [(&str, usize); 5] =
 /// The server initializes every part of a statement on each execution, so unused parts are left out.
 static TEXTS: LazyLock<[String; 1 << PARTS.len()]> = LazyLock::new(|| std::array::from_fn(text));
 
+/// Builds the statement for a mask. Each part numbers its parameters from `$1`, so they are shifted past those of the
+/// earlier parts.
 fn text(mask: usize) -> String {
     let (mut parts, mut counts, mut offset) = (Vec::new(), Vec::new(), 0);
     for (index, (sql, parameters)) in PARTS.into_iter().enumerate().filter(|(index, _)| mask & (1 << index) != 0) {
@@ -94,6 +96,7 @@ pub(crate) async fn write_back(
     // The same order as in `fast_path::write`, to prevent deadlocks.
     created.sort_by(|one, other| (&one.row.tenant, &one.row.key).cmp(&(&other.row.tenant, &other.row.key)));
     let counts = [created.len(), changed.len(), entries.len(), items.len(), taken.len()];
+    // Bit `i` is set if `PARTS[i]` has rows to write.
     let mask = counts.iter().rev().fold(0, |mask, count| (mask << 1) | usize::from(*count > 0));
     if mask != 0 {
         let statement = bind_any(statements.query(&TEXTS[mask]), &created, |statement, runs| {

@@ -4,6 +4,10 @@
 //!
 //! If the database rejects a group, it is bisected, so that only the offending write is refused. Results are returned
 //! only after the commit.
+//!
+//! The two kinds are *fast-path* writes, which take one statement, and all others, which load their runs in a
+//! transaction. A *job* is the writes of one caller, and a *group* is the jobs that are committed together. A write is
+//! *in doubt* if it may have committed although its caller will retry it.
 
 use crate::claim_cursor::ClaimCursor;
 use crate::dedicated_connection::{DedicatedConnection, work};
@@ -232,6 +236,7 @@ impl WriteConnection {
             }
             None => (self.try_fast_path(operations, &fast).await, None),
         };
+        // Commit the operations that have no result yet, including those that the fast path did not write.
         if failure.is_none() {
             let rest = (0..operations.len()).filter(|index| results[*index].is_none()).collect();
             failure = self.commit_part(operations, rest, &mut results).await;
@@ -260,6 +265,7 @@ impl WriteConnection {
 
     /// Commits the operations in order. Bisects a transaction that the database rejects.
     async fn commit_bisecting(&mut self, operations: &[SharedOperation]) -> (WriteResults, Option<StoreError>) {
+        // A stack of parts. The second half of a rejected part is pushed first, so that the results stay in order.
         let mut remaining = vec![operations];
         let mut results = WriteResults::with_capacity(operations.len());
         while let Some(part) = remaining.pop() {

@@ -55,6 +55,7 @@ pub fn restore(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<Option<Pa
     if exists {
         ensure_replaceable(&to)?;
     }
+    // Prepare the new store under a temporary name, so that a failure leaves the old one in place.
     let staged = with_suffix(&to, ".restoring");
     // An interrupted restore may have left this file.
     drop(fs::remove_file(&staged));

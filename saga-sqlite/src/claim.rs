@@ -162,6 +162,7 @@ impl Due<'_> {
     fn take_over(&mut self, dead: Vec<DeadLease>) -> Result<Vec<Claimed>, Fault> {
         let is_limited = !dead.is_empty() && !self.claim.limits.is_none();
         let mut leased = if is_limited { run_blocking(self.leased())? } else { HashMap::new() };
+        // The counts include the dead workers' leases. Subtract them, so that a run does not block its own takeover.
         for lease in &dead {
             leased.entry(lease.tenant.clone()).and_modify(|count| *count = count.saturating_sub(1));
         }

@@ -115,6 +115,7 @@ fn configure(
         connection.pragma_update(None, "checkpoint_fullfsync", true)?;
         connection.pragma_update(None, "foreign_keys", true)?;
         let cache = if purpose == Purpose::Read { READER_CACHE_KIB } else { WRITER_CACHE_KIB };
+        // A negative size is in KiB instead of pages.
         connection.pragma_update(None, "cache_size", -cache)?;
         // Otherwise SQLite replans a statement with a range or a limit whenever its parameters change.
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;

@@ -25,6 +25,7 @@ impl RunCondition {
         let only_open = !states.is_empty() && states.iter().all(|state| !state.is_terminal());
         // Keys and labels have selective indexes, and open or abandoned runs are few enough to sort. Other queries scan
         // by age.
+        // `rows` is the condition that goes with the index. "1" is SQL for true.
         let (index, rows) = match states[..] {
             _ if key.is_some() && tenant.is_some() || !labels.is_empty() => ("", if only_open { OPEN } else { "1" }),
             _ if only_open && query.needs_error => ("INDEXED BY saga_runs_failing", OPEN),
@@ -88,6 +89,7 @@ impl RunCondition {
     }
 
     fn and_label(&mut self, label: &LabelFilter) {
+        // Start with an empty `SELECT`, so that each range can add a `UNION ALL`, and no ranges match no run.
         self.sql.push_str(" AND r.run IN (SELECT NULL WHERE 0");
         for (first, last) in label.ranges() {
             self.values.extend([first.clone().into(), last.clone().into()]);

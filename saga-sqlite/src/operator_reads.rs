@@ -17,6 +17,7 @@ pub(crate) fn reviews(
     ReviewQuery { filter, access, after, .. }: &ReviewQuery,
     paging: Page,
 ) -> Result<Vec<ListedReview>, Fault> {
+    // An unused condition becomes one that is always true. It keeps its parameters, so that all can be bound.
     let open = if filter.settled { "1" } else { "v.settled_at IS NULL" };
     let of_run = if filter.run.is_some() { "v.run = ?1" } else { "?1 IS NULL" };
     let follows =

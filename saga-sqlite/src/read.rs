@@ -94,6 +94,7 @@ pub(crate) fn count(connection: &Connection, query: &RunQuery) -> Result<Vec<(St
     };
     // A count needs no order, so the index by creation time helps only with a period.
     let reads_all = index.ends_with("created") && query.filter.created_from.is_none();
+    // If the query has no condition but the states, the indexes on the state answer it alone.
     let is_covered = *query == (RunFilter { states: query.filter.states.clone(), ..RunFilter::default() }).into();
     let sql = if is_covered || reads_all && query.count_ended_up_to.is_some() {
         let limit = query.count_ended_up_to.and_then(|most| i64::try_from(most).ok()).unwrap_or(NO_LIMIT);

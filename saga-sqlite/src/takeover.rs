@@ -4,6 +4,8 @@
 //! service may still be working on its requests.
 //!
 //! Lock files are created, probed and cleaned up under SQLite's write lock, so no process sees one half made.
+//!
+//! To *probe* a worker is to test whether its lock file is still locked: see the module `worker_lock`.
 
 use crate::decode::{decode, lossy};
 use crate::fault::Fault;
@@ -134,6 +136,7 @@ impl Takeover {
         Ok(found)
     }
 
+    /// Returns whether a probe is due, and if so, records that it starts now.
     fn starts_probe(&self) -> bool {
         let mut probed_at = guard(&self.probed_at);
         let is_due = probed_at.is_none_or(|at| at.elapsed() >= PROBE_INTERVAL);

@@ -58,6 +58,7 @@ impl Wal {
             return;
         }
         if is_due(self.next_attempt) {
+            // The pause has failed. Wait before the next one, which is twice as long, up to the maximum.
             self.next_attempt = Some(now + self.pause * (WORK_PER_PAUSE + 1));
             self.pause = (self.pause * 2).min(PAUSES.1);
         }

@@ -11,6 +11,7 @@ use std::time::Duration;
 #[derive(Debug, Default)]
 pub struct Pace(Mutex<Option<Seen>>);
 
+/// The last trusted reading of the store's clock, and the monotonic time at which it was taken.
 #[derive(Debug, Clone, Copy)]
 struct Seen {
     at: Timestamp,
@@ -26,6 +27,8 @@ impl Pace {
         let Some(steady) = steady else { return now };
         let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(seen) = &mut *seen {
+            // The time that the clock should show by now. If it is over a quarter of a lease ahead of that, it has
+            // jumped: use the expected time until one lease has passed since the jump was first seen.
             let expected = seen.at.plus(steady.saturating_sub(seen.steady));
             if now > expected.plus(lease / 4) && steady.saturating_sub(*seen.ahead.get_or_insert(steady)) < lease {
                 return expected;

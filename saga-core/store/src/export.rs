@@ -146,6 +146,7 @@ impl ExportedRun {
     /// opened and settled reviews. The counts matter because reviews can change after the journal has ended.
     #[doc(hidden)]
     pub fn is_newer_than(&self, length: u64, opened: u64, settled: u64) -> bool {
+        // Count the events: one for opening each review, and one more for settling it.
         let reviews: u64 = self.reviews.iter().map(|review| 1 + u64::from(review.settled.is_some())).sum();
         (self.row.length, reviews) > (length, opened + settled)
     }

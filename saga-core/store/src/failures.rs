@@ -2,6 +2,8 @@
 //!
 //! Failures are read from the journals, so this works on every store and with the runs of every release, and a commit
 //! writes nothing for it. Only the journals of runs whose summary has an error are read.
+//!
+//! To *fold* a journal is to apply its entries in order, which gives the run's state.
 
 use crate::limits::LONGEST_BATCH;
 use crate::{LOAD_BATCH, ListedState, Page, RunQuery, RunRow, Store, StoreError, StoredEntry, fold_journal, journals};
@@ -162,7 +164,9 @@ pub struct FailureScan<'a> {
     query: RunQuery,
     /// The part of `query` that every store can answer, and the position in its results.
     candidates: RunQuery,
+    /// The candidates whose failures have not been read yet.
     unread: VecDeque<RunRow>,
+    /// The matches that `next` has yet to return.
     found: VecDeque<(RunRow, Arc<RunFailures>)>,
     folded: HashMap<RunId, Run>,
 }
@@ -207,6 +211,7 @@ fn is_match(RunQuery { filter, listed, code, .. }: &RunQuery, row: &RunRow, call
     let is_at = |step: &Option<String>| filter.step.is_none() || filter.step == *step;
     let has_code = |call: &FailingCall| code.as_deref().is_none_or(|code| code == call.code.as_deref().unwrap_or(""));
     let is_listed = listed.is_empty() || listed.contains(&ListedState::of(row));
+    // With a matching failing call, the run also counts as retrying. Without one, only its summary can match.
     match calls.iter().any(|call| is_at(&call.step) && has_code(call)) {
         true => is_listed || listed.contains(&ListedState::Retrying) && can_retry(row),
         false => is_listed && code.is_none() && is_at(&row.step),

@@ -100,6 +100,7 @@ pub(crate) fn in_claim_order(mut claimed: Vec<Claimed>, after: &str) -> Vec<Clai
 /// `waiting` must hold each tenant's runs in order of due time, already truncated to the tenant's
 /// [capacity](TenantLimits::room).
 pub fn in_turn<R>(waiting: BTreeMap<String, Vec<R>>, after: &str, limit: usize) -> Vec<R> {
+    // Sort by round, then by whether the tenant is at or before the cursor (`false` comes first), then by name.
     let mut ranked: Vec<((usize, bool, String), R)> = Vec::new();
     for (tenant, runs) in waiting {
         let runs = runs.into_iter().enumerate();

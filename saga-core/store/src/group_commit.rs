@@ -75,6 +75,7 @@ impl<J> Committer<J> {
     /// Takes the oldest jobs until the group is full. The result is empty if another committer took them all.
     pub fn group<G: FromIterator<J>>(&self) -> G {
         let (mut state, mut total) = (self.queue.state(), 0);
+        // A job is taken if the jobs before it have not filled the group, so even an oversized one is committed.
         let fits = |(_, weight): &&(J, usize)| {
             total += weight;
             total - weight < self.queue.grouping.largest

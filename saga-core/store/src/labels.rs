@@ -47,6 +47,8 @@ impl LabelFilter {
     pub fn in_common_cases(name: &str, value: &str) -> Option<LabelFilter> {
         let mut filter: LabelFilter = format!("{name}={value}").parse().ok()?;
         let mut words = value.trim().split_inclusive(|character: char| !character.is_alphabetic());
+        // Each word triples the spellings: "ab cd" has nine. To bound them, the fourth word and all later ones form one
+        // group. `varied` counts the words so far.
         let (mut spellings, mut varied) = (BTreeSet::from([String::new()]), 0);
         while let Some(word) = words.next() {
             let group: Vec<&str> =

@@ -117,6 +117,7 @@ async fn scan<S: Store + ?Sized>(
     mut query: RunQuery,
     mut visit: impl FnMut(RunRow) -> bool,
 ) -> Result<(), StoreError> {
+    // Access by owner includes the runs that have a review of that owner, so collect those first.
     let (mut reviewed, mut page) = (HashSet::new(), Page::first(LONGEST_BATCH));
     while query.access.owners().is_some()
         && let reviews = store.reviews(false, page).await?

@@ -1,4 +1,6 @@
 //! Typed state of operator actions, stored as JSON in registers.
+//!
+//! A *register* is a named text value in the store, which is changed by compare-and-swap.
 
 use crate::error::{Refused, StoreError};
 use crate::registers::families::OPERATOR_STATE;
@@ -38,6 +40,7 @@ pub struct StateChange {
     pub(crate) unless_recorded: Option<(&'static str, u64)>,
 }
 
+/// Sets the register `name` to `value` if it holds `expected`. `None` stands for an absent register.
 #[derive(Debug, Clone)]
 pub(crate) struct Swap {
     pub(crate) name: String,

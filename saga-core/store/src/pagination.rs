@@ -17,6 +17,8 @@ pub async fn after<'a, T, K: Ord>(
 ) -> Result<Vec<T>, StoreError> {
     let at = |skip: u64| read(Page { skip, limit: PROBE_SIZE });
     let is_passed = |rows: Vec<T>| rows.first().is_some_and(|row| key(row) <= *last);
+    // Search for the offset of the first row above `last`, which lies in `passed..=end`. While no upper bound is known
+    // (`u64::MAX`), double the offset. Then bisect.
     let mut end = u64::MAX;
     loop {
         let mut passed = 0;

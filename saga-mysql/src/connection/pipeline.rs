@@ -138,6 +138,8 @@ impl<'c> Pipeline<'c> {
         }
         let (mut queue, mut replies) = (queue.into_iter().peekable(), Vec::new());
         while let Some(next) = queue.peek() {
+            // A bound statement is prepared and sent alone. The others get their values as literals, so that several
+            // fit in one request. The store's own connections bind only large statements.
             let is_bound = match self.scope {
                 Some(_) => true,
                 None => next.size() > FULL && next.values.len() <= MAX_PARAMETERS,

@@ -6,6 +6,9 @@
 //! With semisynchronous replication, a commit can be visible before a replica has it. Replicas receive commits in
 //! order, so an acknowledged write confirms everything that its connection has read. Every transaction here writes its
 //! commit counter, and thereby confirms its reads even if it changes nothing else.
+//!
+//! The *commit counter* is a connection's row in `saga_writers`, which holds the number of its latest transaction. If
+//! the response to a `COMMIT` is lost, that row shows whether the commit succeeded.
 
 use super::fault::Fault;
 use super::pipeline::{Limits, Pipeline};
@@ -214,26 +217,32 @@ impl Sessions {
         }
     }
 
-    /// Returns the result, and whether the connection is still usable. After an inner error, nothing was committed.
-    /// After the outer error, the outcome is unknown.
+    /// Runs `work` in one transaction. Returns its result, and whether the connection is still usable.
+    /// An inner error means that nothing was committed. The outer error means that the outcome is unknown.
     async fn attempt_transaction<T: Send>(
         &self,
         session: &mut Session,
         work: &impl Work<T>,
     ) -> Result<(Result<T, Fault>, bool), Fault> {
+        // Begin. `push` only queues a statement, so these are sent with the first request of `work`.
         let count = session.count_commit();
         let (writer, commits) = (session.writer, session.commits);
         let mut pipeline = Pipeline::own(&mut session.connection, self.limits);
         if !self.has_transaction_timeout {
+            // If this worker vanishes, the server must free its locks. MySQL can only time out the whole connection, so
+            // shorten that timeout for this transaction. `TIMEOUTS` restores it below.
             pipeline.push(sql!("SET wait_timeout = 5"));
         }
         pipeline.push(sql!("START TRANSACTION"));
         pipeline.push(count);
         let mut result = work(&mut pipeline).await;
-        // The counter must be locked before `COMMIT` is sent. Otherwise a lookup could overtake a delayed request.
+        // If `work` only queued writes, nothing has been sent yet. Were the counter sent together with `COMMIT`, and
+        // that request delayed, `was_committed` could read the old counter and report a failure just before the commit
+        // succeeds. So lock the counter's row in a request of its own, which makes the lookup wait.
         if result.is_ok() && !pipeline.has_sent {
             result = pipeline.flush().await.and(result);
         }
+        // Commit. The guard fails if the server has become a replica, and `COMMIT` is then not executed.
         if result.is_ok() {
             pipeline.push_replica_guard();
             pipeline.push(sql!("COMMIT"));
@@ -242,6 +251,7 @@ impl Sessions {
             }
             result = match pipeline.flush().await {
                 Ok(_) => return Ok((result, true)),
+                // The connection broke, so the server may or may not have committed. Ask it on a new connection.
                 Err(fault) if fault.is_lost() && !fault.is_from_replica_guard() => {
                     let was_committed = self.was_committed(writer, commits).await?;
                     return Ok((if was_committed { result } else { Err(fault) }, false));

@@ -74,7 +74,8 @@ fn has_label(label: &LabelFilter) -> Sql {
     sql!("r.run IN (SELECT t.run FROM saga_journal_terms t WHERE kind = 'labelled' AND (?))", ranges)
 }
 
-/// `LOWER` does not change binary strings, and collations fold more than ASCII. This folds the letters that matter.
+/// Searches the key, the error and the summary, ignoring ASCII case. `LOWER` does not change binary strings, and
+/// collations fold more than ASCII, so this nests one `REPLACE` for each distinct letter of `text`.
 fn has_text(text: &str) -> Sql {
     let text = text.to_ascii_lowercase();
     let letters: BTreeSet<char> = text.chars().filter(char::is_ascii_lowercase).collect();

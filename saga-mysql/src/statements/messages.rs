@@ -1,6 +1,9 @@
 //! The outbox's messages and dead letters.
 //!
 //! A writer locks the counter of the message's key until it commits, so a key's messages are numbered in commit order.
+//!
+//! A message is *held* while a relay sends it or waits to retry it. A key is *blocked* by a dead letter with
+//! `holds_key`.
 
 use crate::connection::{Fault, Pipeline, Sql, all, list, sql};
 use saga_core::outbox::{AfterFailure, Delivery, Message, ReservedRow, StuckMessages};
@@ -60,6 +63,7 @@ pub(crate) async fn available(
     now: Timestamp,
 ) -> Result<Vec<Uuid>, Fault> {
     let mut found = Vec::new();
+    // Go round the keys once: first those after the cursor, then those up to it.
     for half in [sql!("message_key > ?", after), sql!("message_key <= ?", after)] {
         let mut keys = half.clone();
         while found.len() < limit {

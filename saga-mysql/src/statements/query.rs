@@ -24,6 +24,7 @@ pub(super) async fn run(pipeline: &mut Pipeline<'_>, query: &Query, now: Timesta
         TypedQuery::Workers { grace, reply } => reply.merged(workers::live_after(pipeline, now.minus(*grace)).await?),
         TypedQuery::Health { reply } => reply.with([health(pipeline, now).await?]),
         TypedQuery::RecentOpenRuns { saga, from, few, reply } => {
+            // If the saga has at most `few` open runs, read them all. Otherwise read the recent runs by age.
             let more = pipeline.fetch(sql!("SELECT 1 {OPEN} AND saga = ? LIMIT 1 OFFSET ?", saga, few)).await?;
             let index = if more.is_empty() { "by_due" } else { "by_age" };
             let sql = sql!("{RUNS} FORCE INDEX ({index}) WHERE ended = 0 AND saga = ? AND created >= ?", saga, from);

@@ -50,6 +50,7 @@ impl Transaction for Tx<'_, '_> {
         };
         // The same request reads the time at which the locks were granted.
         let lock = sql!("SELECT * FROM saga_runs FORCE INDEX (PRIMARY) WHERE run IN (?) FOR UPDATE", list(runs));
+        // It also checks for a key policy, under which the keys of new runs must be looked up after all.
         let is_optimistic = match self.expects_new_keys {
             true => sql!("NOT EXISTS (SELECT 1 FROM saga_registers WHERE name = ?)", KEY_POLICY_REGISTER),
             false => sql!("0"),

@@ -59,6 +59,7 @@ pub(crate) fn parse(url: &str) -> Result<Addresses, String> {
     let (mut parameters, options) = split(&url)?;
     parameters.complete()?;
     let base = base(&parameters, &options)?;
+    // Each list has either one value for all servers, or one for each. `index % list.len()` below covers both.
     let lists = ["host", "hostaddr", "port"].map(|name| parameters.get(name).unwrap_or_default().to_owned());
     let lists = lists.each_ref().map(|list| list.split(',').collect::<Vec<&str>>());
     let count = lists.iter().map(Vec::len).max().unwrap_or(1);
@@ -102,6 +103,7 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
         }
         _ => rest,
     };
+    // Split `user:password@hosts/database?query`. The colons in a bracketed IPv6 address do not start a port.
     let (authority, rest) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
     let (credentials, hosts) = authority.rsplit_once('@').unwrap_or(("", authority));
     let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));

@@ -1,6 +1,8 @@
 //! The TLS handshake of a probe, which verifies the server's certificate against `sslrootcert` alone.
 //!
 //! sqlx always trusts the system's roots too, and accepts neither a custom verifier nor a socket.
+//!
+//! A *probe* is a separate connection on which the store checks the settings that sqlx cannot enforce.
 
 use super::tls::Tls;
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
@@ -90,7 +92,8 @@ fn name_of(certificate: &ParsedCertificate<'_>, host: &ServerName<'_>) -> Trust 
         Err(Error::InvalidCertificate(CertificateError::NotValidForNameContext { presented, .. })) => presented,
         Err(_) => Vec::new(),
     };
-    // rustls lists the names only in this error, as `DnsName("*.example.com")` or `IpAddress(10.0.0.5)`.
+    // rustls lists the names only in this error, as `DnsName("*.example.com")` or `IpAddress(10.0.0.5)`. A wildcard is
+    // replaced by an arbitrary label, to get a name that the certificate is valid for.
     let mut names = presented
         .iter()
         .filter_map(|text| Some(text.split_once('(')?.1.trim_matches(['"', ')']).replace('*', "postgres")));

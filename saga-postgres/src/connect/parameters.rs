@@ -19,6 +19,7 @@ pub(super) enum Scope {
     Socket,
 }
 
+/// How the store treats the values of a parameter.
 enum Support {
     Any,
     Number,
@@ -144,6 +145,7 @@ pub(super) struct Parameters {
 impl Parameters {
     /// Sets a parameter from the connection string, and returns whether the name is known.
     pub(super) fn set(&mut self, name: &str, value: &str) -> bool {
+        // `ssl=true` and `requiressl=1` mean `sslmode=require`.
         if matches!((name, value), ("ssl" | "requiressl", "true" | "1")) {
             // libpq lets these older spellings downgrade `verify-ca` or `verify-full`. Keep the stricter mode instead.
             let mode = self.get("sslmode").map(str::to_owned).or_else(|| std::env::var("PGSSLMODE").ok());
@@ -169,6 +171,7 @@ impl Parameters {
                 self.insert(&name, &name, &value);
             }
         }
+        // Take the parameters that are still missing from the environment, and warn about unusable values.
         for (name, variable, support) in PARAMETERS {
             if !variable.is_empty()
                 && !self.given.contains_key(name)

@@ -76,6 +76,7 @@ fn identity(parameters: &mut Parameters) -> Result<(Option<String>, Option<Strin
             || format!("`{}` forbids a client certificate: remove `sslcert`", parameters.source("sslcertmode"));
         return if certificate.is_some() { Err(conflict()) } else { Ok((None, None)) };
     }
+    // Files that the user named are used as they are. A default certificate is used only if the driver can load it.
     let is_given = certificate.is_some() || key.is_some();
     match (certificate.or_else(|| default_file("postgresql.crt")), key.or_else(|| default_file("postgresql.key"))) {
         (None, _) => Ok((None, None)),
@@ -114,6 +115,7 @@ fn verifies(mode: PgSslMode) -> bool {
 impl Tls {
     pub(super) fn new(parameters: &mut Parameters, is_socket: bool) -> Result<Tls, String> {
         let (mut mode, root) = if is_socket { (PgSslMode::Disable, None) } else { mode_and_root(parameters)? };
+        // Two parameters can raise the mode to `verify-full`: Prisma's `sslaccept`, and `channel_binding`.
         let mut raised_for = None;
         if parameters.is("sslaccept", "strict") && !matches!(mode, PgSslMode::Disable) {
             (mode, raised_for) = (PgSslMode::VerifyFull, Some("sslaccept".to_owned()));
@@ -138,6 +140,7 @@ impl Tls {
             parameters.ignore("sslrootcert", "set `sslmode=verify-full` to verify the server");
         }
         let root = root.filter(|_| verifies(mode));
+        // The mode is now final. Reject the unsupported security parameters that libpq would apply in it.
         let scopes: &[Scope] = match mode {
             _ if is_socket => &[Scope::Socket],
             PgSslMode::Disable | PgSslMode::Allow => &[],

@@ -1,4 +1,7 @@
 //! Resolves fast-path writes whose response was lost.
+//!
+//! Such a write is *in doubt*. If it did commit, its retry is refused or finds the run already there, although the
+//! caller should see a success. The retry therefore checks whether the first attempt is stored.
 
 use crate::decode::decode;
 use crate::fault::Fault;
@@ -17,9 +20,11 @@ use std::collections::HashMap;
 pub(crate) struct InDoubtWrites(HashMap<RunId, (u64, u64)>);
 
 impl InDoubtWrites {
+    /// Returns the write's run, fence and journal length, or `None` if it cannot be recognized later.
     fn identify(write: &Write) -> Option<(RunId, (u64, u64))> {
         match write {
-            // Other starts have the same ID, so the run would not prove that this write created it.
+            // The ID is derived from the key, so another caller's start has the same one. Finding the run would not
+            // prove that this write created it.
             Write::Create(new) if is_keyed_run(new.run) => None,
             Write::Create(new) => Some((new.run, (0, 0))),
             Write::Append(append) => Some((append.run, (append.fence, append.length))),

@@ -29,6 +29,7 @@ pub(crate) async fn write(
     clock: Option<Timestamp>,
 ) -> Result<Vec<Option<Written>>, Fault> {
     let writes = Vec::from_iter(operations.iter().map(|operation| FastWrite::of(operation)));
+    // Sort the writes by kind. `runs` keeps the order of the operations, to match the results to them below.
     let (mut batch, mut runs) = (Batch::default(), Vec::with_capacity(writes.len()));
     for fast in &writes {
         let run = match fast.map(|fast| fast.write) {

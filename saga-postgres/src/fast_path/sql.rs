@@ -156,6 +156,9 @@ impl Parts {
     fn build(self) -> String {
         let Parts { adds, appends, releases, new, children, messages, takes, deletes } = self;
         let mut numbers = 2..;
+        // Returns `part` with `{rows}` replaced by a `SELECT` of the next parameters, one for each of `names`. The
+        // calls must be in bind order. A `count` above 1 makes the parameters arrays, so a literal 2 means "always
+        // arrays".
         let mut with_rows = |is_needed: bool, part: &str, names: &str, count: usize| {
             if !is_needed {
                 return String::new();
@@ -175,6 +178,7 @@ impl Parts {
         let change = change.replace("{after_locks}", if messages { AFTER_LOCKS } else { "" });
         let create = |filter: &str, check| CREATE.replace("{filter}", filter).replace("{check}", check);
         let if_free = format!("{} ON CONFLICT DO NOTHING", if adds { IF_FREE } else { "" });
+        // The parts that write runs. Their union, `done`, has the runs whose writes were accepted.
         let mut written = vec![
             ("changed", with_rows(appends > 0, &change, &columns, appends)),
             ("created", with_rows(new > 0, &create(&if_free, CHECK_KEY), NEW_RUN, new)),
@@ -194,6 +198,7 @@ impl Parts {
             // `IS TRUE` makes this a hashed subplan. Hash joins are disabled, so a join would be quadratic.
             _ => ("(e.run IN (SELECT run FROM done)) IS TRUE", "array_agg(run)", "sum(entries)"),
         };
+        // The remaining parts. Those that write do so only for the runs in `done`, through `{accepted}`.
         let locked = with_rows(messages, LOCK, "run", 2);
         let rest = [
             with_rows(messages, TELL, MESSAGE, 2),

@@ -83,6 +83,7 @@ pub(super) async fn execute(
     Batch { appends, new, added, deleted }: &Batch<'_>,
     clock: Option<Timestamp>,
 ) -> Result<Option<Committed>, Fault> {
+    // Collect the rows of each part. Children and messages carry their lease and the run that wrote them.
     let (mut children, mut messages) = (Vec::new(), Vec::new());
     for (append, fast) in appends {
         let lease = fast.claim.map(|claim| (&claim.worker, claim.lease));
@@ -111,6 +112,7 @@ pub(super) async fn execute(
         takes: !taken.is_empty(),
         deletes: !deleted.is_empty(),
     };
+    // Bind the parameters in the order in which `Parts::build` numbers them.
     let query = statements.query(parts.text()).bind(clock.map(Timestamptz));
     let query = bind_appends(bind_registers(query, added), appends, parts.releases);
     let query = bind_new_runs(Rows::scalars_if_one(query, &new)).0;

@@ -1,4 +1,8 @@
 //! Chooses the primary from the latest status of each server. Performs no I/O.
+//!
+//! A *timeline* is a number that PostgreSQL increments when a standby is promoted. If a deposed primary still accepts
+//! writes, the higher timeline identifies its successor. The *system* identifier is shared by a primary and its
+//! standbys.
 
 use super::report::Report;
 use crate::session::DURABLE_STORAGE;
@@ -36,6 +40,7 @@ pub(super) struct Chooser {
     replicated: bool,
     /// The newest primary seen, even if it was refused. An older one is never chosen afterwards.
     newest: Option<Choice>,
+    /// Whether the last choice failed.
     is_refused: bool,
 }
 
@@ -71,6 +76,7 @@ impl Chooser {
                 self.describe()
             )));
         }
+        // Find the highest timeline in our cluster. It must not be below one that was seen before.
         let is_ours = |report: &Report| self.newest.is_none_or(|newest| newest.system == report.system);
         let highest =
             reports.iter().filter(|(_, report)| is_ours(report)).filter_map(|(_, report)| report.timeline).max();
@@ -88,6 +94,8 @@ impl Chooser {
                 _ => Ok(None),
             };
         };
+        // Several hosts may report that timeline. Keep the current primary if it is among them. Otherwise they must all
+        // be the same server, which equal start times show.
         let top: Vec<&(usize, &Report)> =
             reports.iter().filter(|(_, report)| is_ours(report) && report.timeline == Some(timeline)).collect();
         let is_current = |index| self.newest.is_some_and(|newest| (newest.index, newest.timeline) == (index, timeline));

@@ -48,6 +48,7 @@ pub(super) fn for_servers(answers: &[Answer], primary: usize) -> Vec<String> {
 }
 
 fn compare_to_primary(report: &Report, primary: &Report) -> Vec<String> {
+    // Each clock's offset is known only as a range. The gap between the two ranges is the least that they differ by.
     let drift = f64::max(report.ahead.0 - primary.ahead.1, primary.ahead.0 - report.ahead.1);
     let checks = [
         (report.system != primary.system, "is not a copy of the primary: remove it from the connection URL".to_owned()),

@@ -40,6 +40,8 @@ pub async fn select_due<D: DueRuns>(due: &mut D, claim: &Claim, limit: usize) ->
         }
         return Ok(in_turn(waiting, &claim.after, limit));
     }
+    // More runs are due than fit. Visit each tenant at most once: from the cursor to the last tenant, and then
+    // (`wrapped`) from the first one to the cursor.
     let (mut next, mut wrapped) = (due.next_tenant(Some(&claim.after)).await?, false);
     while waiting.len() < limit {
         match next {

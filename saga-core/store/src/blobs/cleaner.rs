@@ -2,6 +2,10 @@
 //!
 //! A run that is missing from this saga store may belong to another one. Its pieces are therefore deleted only if an
 //! ownership record, or a rule for unmarked pieces, attributes them to this store.
+//!
+//! A *piece* is a part of a blob. An *ownership record*, in the saga store, says that a run's pieces belong to that
+//! store. A *marker*, beside the pieces, names the store; pieces from releases up to 0.1.1 are *unmarked*. An *orphan*
+//! is a run that has pieces but is not in this store.
 
 use super::BlobStore;
 use super::ownership::{Marker, Record, Records};
@@ -51,14 +55,17 @@ impl<'a> Cleaner<'a> {
         }
         let all = owners.iter().chain(self.records.keys()).copied().collect();
         let gone = gone(self.runs, &all).await?;
+        // Record the runs that still exist, so that their pieces can be attributed after a purge.
         for run in owners.difference(&gone) {
             self.adopt(*run, store).await?;
         }
+        // Delete the pieces of those orphans that were this store's.
         let orphans: Vec<RunId> = owners.intersection(&gone).copied().collect();
         let unmarked_before = self.unmarked_before(&owners, now).map(|before| before.minus(grace));
         for (run, before) in self.removals(&orphans, store, now.minus(grace), unmarked_before).await? {
             self.blobs.remove(run, before).await?;
         }
+        // Expire the records that have neither a run nor pieces.
         for run in gone.difference(&owners) {
             self.expire(*run, now).await?;
         }
@@ -124,8 +131,10 @@ impl<'a> Cleaner<'a> {
                     );
                     return Ok(Vec::new());
                 }
+                // The marker names another store, or none. Nothing shows that the pieces are ours, so they stay.
                 Some(named) if named.is_some() || !ignores_anonymous_markers => unproven += 1,
                 _ => {
+                    // The pieces are unmarked, or their marker names no store and is ignored. Their age decides.
                     removals.extend(unmarked_before.map(|before| (run, before)));
                     unproven += usize::from(unmarked_before != Some(before));
                 }

@@ -22,6 +22,7 @@ impl Due<'_> {
     fn claimable(&self, positions: impl Iterator<Item = Position>) -> impl Iterator<Item = DueRun> {
         positions.take_while(|(due, _)| *due <= self.now).filter_map(|(due, run)| {
             let record = self.table.runs.get(&run)?;
+            // A leased run's due time is the end of its lease. Another worker's run can be taken after that.
             let is_lost = |worker: &WorkerId| *worker != self.claim.worker && due <= self.lease_time;
             let stage = Stage::of(record.row.state, record.cancel.is_some(), record.row.fence);
             let mut before_calls = record.journal.iter().take_while(|entry| entry.call.is_none());
@@ -88,6 +89,7 @@ impl Tables {
     }
 
     pub(super) fn renew(&mut self, worker: &WorkerId, until: Timestamp) -> Vec<Lease> {
+        // The flag says whether the worker has left. A late renewal must not list it as live again.
         if let Some((row, false)) = self.workers.get_mut(&worker.0) {
             row.until = until;
         }

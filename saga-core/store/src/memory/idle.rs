@@ -1,4 +1,7 @@
 //! Lets a worker skip its polls and renewals in paused time, until the memory store has work for it.
+//!
+//! In a test with tokio's time paused, a saga may sleep for a month. A worker that kept polling would have to execute
+//! every poll of that month.
 
 use super::{MemoryBackend, Tables};
 use crate::WorkerId;
@@ -17,6 +20,7 @@ pub(super) struct IdleWorker<'a> {
 }
 
 impl MemoryBackend {
+    /// Marks the worker as idle, if the clock is virtual and nothing was written or became due during the last `quiet`.
     pub(super) fn idle(&self, worker: &WorkerId, lease: Duration, quiet: Duration) -> Option<IdleWorker<'_>> {
         let (mut tables, now) = self.lock();
         let quiet_from = now.minus(quiet);
@@ -47,6 +51,7 @@ impl Tables {
     /// Renews the idle workers on their behalf.
     pub(super) fn renew_idle_workers(&mut self, now: Timestamp) {
         for (worker, lease) in &self.idle_workers {
+            // The flag says whether the worker has left.
             if let Some((row, false)) = self.workers.get_mut(worker) {
                 row.until = now.plus(*lease);
             }
@@ -65,6 +70,7 @@ impl Tables {
 impl IdleWorker<'_> {
     /// Waits until the store is written to, or a run, a notice or a schedule is due.
     pub(super) async fn wait(self) {
+        // Subscribe before the check, so that a write between the two is not missed.
         let written = pin!(self.backend.written.notified());
         if self.backend.lock().0.changed.is_some_and(|at| at >= self.since) {
             return;

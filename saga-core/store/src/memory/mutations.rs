@@ -103,6 +103,8 @@ impl Tables {
         true
     }
 
+    /// Moves the unconsumed signals of an endless saga's ended turn to the next turn, and indexes the deduplication IDs
+    /// of the items that stay.
     fn hand_over(&mut self, Handover { ended, next, tenant, key, .. }: Handover) {
         let [Some(from), Some(to)] = self.runs.runs.get_disjoint_mut([&ended, &next]) else { return };
         for item in std::mem::take(&mut from.inbox) {
@@ -113,6 +115,8 @@ impl Tables {
         self.runs.remembered.extend(ids.map(|id| ((tenant.clone(), key.clone(), id), ended)));
     }
 
+    /// Deletes a run. `heir` is the open turn of the same endless saga, if any. It inherits the consumed items whose
+    /// deduplication IDs are remembered, so that a repeated message is still recognized.
     fn delete(&mut self, run: RunId, heir: Option<RunId>) {
         let Some(record) = self.runs.runs.remove(&run) else { return };
         self.runs.created.remove(&(record.row.created, run));

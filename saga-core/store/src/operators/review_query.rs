@@ -59,6 +59,8 @@ pub async fn find_reviews<S: OperatorStore + ?Sized>(
     if !query.is_about_failures() {
         return store.query_reviews(query, page).await;
     }
+    // The store cannot filter by step or code. Read the reviews that meet the other conditions, and apply those two
+    // here. The offset must count only matching reviews, so it is applied here too.
     let mut candidates = ReviewQuery { step: None, code: None, ..query.clone() };
     let (mut skip, limit, mut found) = (page.skip, page.limit.min(LONGEST_BATCH) as usize, Vec::new());
     while found.len() < limit
@@ -74,7 +76,7 @@ pub async fn find_reviews<S: OperatorStore + ?Sized>(
     Ok(found)
 }
 
-/// Answers a query by scanning [`OperatorStore::questions`].
+/// Answers a query with [`OperatorStore::questions`], which supports only a filter and an offset.
 pub(super) async fn scan<S: OperatorStore + ?Sized>(
     store: &S,
     query: ReviewQuery,
@@ -82,12 +84,15 @@ pub(super) async fn scan<S: OperatorStore + ?Sized>(
 ) -> Result<Vec<ListedReview>, StoreError> {
     let read = |page| store.questions(query.filter.clone(), page);
     match query.after {
+        // The query has a condition that `questions` lacks, such as a tenant, or an offset that counts from a cursor.
+        // Read from the first review on, and test each one here. `allows` also tests the cursor.
         _ if query.access.is_limited() || query.is_about_failures() || query.after.is_some() && page.skip > 0 => {
             let keep = |rows: Vec<ListedReview>| -> StoreFuture<'_, _> {
                 Box::pin(ready(Ok(rows.into_iter().filter(|row| query.allows(row)).collect())))
             };
             filtered(read, keep, page).await
         }
+        // The cursor is the only addition, so it is enough to find its position among the pages.
         Some(last) => after(read, |row| row.review.sort_key(), &last, page.limit).await,
         None => read(page).await,
     }

@@ -258,6 +258,7 @@ impl WorkingSet {
         now: Timestamp,
     ) -> Result<(Written, Vec<Delivery>), Refused> {
         let inbox_last = |run: &RunId| (*run, self.table.runs.get(run).map(|record| record.row.inbox_last));
+        // Note each run's last inbox number, to deliver only newer items. `None` means that the run does not exist yet.
         let before: BTreeMap<RunId, Option<u64>> = claim.runs.iter().map(inbox_last).collect();
         let written = self.write(write, now)?;
         let (mut deliveries, mut taken) = (Vec::new(), 0);
@@ -325,6 +326,7 @@ impl WorkingSet {
             let before = self.loaded.remove(&run);
             let taken_before = before.as_ref().map_or(&[][..], |before| &before.taken);
             for (index, Item { stored, kind, once, taken }) in inbox.into_iter().enumerate() {
+                // Loaded items come first, so an item beyond them is new. A loaded one changes only by being consumed.
                 match (taken_before.get(index), taken) {
                     (None, taken) => changes.items.push((run, NewItem { item: stored, kind, once, taken })),
                     (Some(false), Some(at)) => changes.taken.push((run, stored.number, at)),

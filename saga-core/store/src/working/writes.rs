@@ -1,4 +1,6 @@
 //! The effect of each write on a table of runs. A write is accepted as a whole, or refused without any change.
+//!
+//! `Some((at, 0))` beside a review is its notice to the owner: due at `at`, with no attempts so far.
 
 use super::LoadedRun;
 use super::table::{Item, RunRecord, RunTable};
@@ -24,6 +26,7 @@ impl RunTable {
     }
 
     fn create(&mut self, new: NewRun, now: Timestamp) -> Result<Written, Refused> {
+        // The key is taken. A repeated start gets the existing run, and another saga, version or input is refused.
         if let Some(existing) = self.keys.get(&(new.tenant.clone(), new.key.clone())).and_then(|run| self.runs.get(run))
         {
             let definition = &existing.row.definition;
@@ -79,6 +82,7 @@ impl RunTable {
     fn append(&mut self, append: Append, now: Timestamp) -> Result<Written, Refused> {
         let run = append.run;
         let record = self.runs.get(&run).ok_or(Refused::NoSuchRun(run))?;
+        // Make all checks first, because a refusal must leave the table unchanged.
         record.standing().append(&append)?;
         for change in &append.reviews {
             if let ReviewChange::Open(review) = change {
@@ -99,9 +103,11 @@ impl RunTable {
             record.row.updated = at;
         }
         record.row.claims = 0;
+        // An append that makes progress shows that a quarantined run has been repaired.
         let progress = rules::is_progress(&append);
         record.push(append.entries, at);
         append.inbox_taken.iter().for_each(|number| record.inbox.consume(*number, at));
+        // A run that is being released must be due at once if an inbox item, such as a cancel, still needs it.
         let wants = |item: &Item| rules::wants(item.kind.is_message(), item.stored.number, append.inbox_seen);
         let wanted = append.then != LeaseAction::Keep && record.inbox.unconsumed_after(0).any(wants);
         let ownership = rules::ownership(append.head.state, append.then, now, wanted);
@@ -212,6 +218,7 @@ impl RunTable {
         if let Some((_, first)) = post.once.as_deref().and_then(|once| self.item_with_id(run, once)) {
             return Ok(Written::Posted { number: first.stored.number, at: first.stored.at });
         }
+        // Check that the run accepts this kind of item. A repeated cancel gets the number of the first.
         let standing = record.standing();
         let at = rules::stamp(now, record.row.updated);
         match &post.kind {
@@ -235,6 +242,7 @@ impl RunTable {
             }
         }
         let record = self.runs.get_mut(&run).ok_or(Refused::NoSuchRun(run))?;
+        // The item is accepted. A quarantine decision (`Aside`) is applied here, and is stored as consumed.
         record.row.inbox_last += 1;
         let number = record.row.inbox_last;
         if matches!(post.kind, InboxKind::Cancel) {

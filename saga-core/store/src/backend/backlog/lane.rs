@@ -1,4 +1,7 @@
 //! A lane: the due runs of one definition, stage and priority, as one queue per tenant.
+//!
+//! A lane's *turn* is a virtual time. Each claimed run adds the lane's cost to it, and the lane with the earliest turn
+//! is served next. For example, a lane with cost 2 gets eight runs for each run of a lane with cost 16.
 
 use super::queues::{Position, Share, Stage};
 use saga_model::run::{Priority, RunId, Timestamp};
@@ -82,6 +85,7 @@ impl Lane {
     }
 }
 
+/// Returns the smallest position after this one.
 fn successor((due, run): Position) -> Position {
     match run.0.as_u128().checked_add(1) {
         Some(next) => (due, RunId(Uuid::from_u128(next))),

@@ -3,6 +3,9 @@
 //! The due runs of each definition, [`Stage`] and priority form a lane. Lanes share claims by weighted fair queueing, so
 //! none starves, and tenants take turns within a lane. A [`Backlog`] remembers which queues have due runs. A claim
 //! therefore reads only the runs that became due since the previous one, and never visits a tenant that has only timers.
+//!
+//! A *claim* is a worker's request to lease due runs. A *queue* holds one tenant's runs of a lane, and a *share* is the
+//! part of a claim that one queue gets. A lane's *turn* is a virtual time, which advances with each run that it gets.
 
 mod lane;
 mod priority;
@@ -86,8 +89,11 @@ impl Backlog {
         let mut taken = Tally { claim, runs: Vec::new(), leased: None };
         let remembered =
             Vec::from_iter(claim.definitions.iter().filter(|known| state.definitions.contains_key(*known)));
+        // Learn of the runs that have become due, and lease from all known queues.
         state.read(queues, claim.definitions.iter().collect(), claim, (now, self.lookback)).await?;
         state.serve(queues, &mut taken).await?;
+        // The remembered queues of a definition may have run out while it still has due runs, as after a rolled-back
+        // claim. If there is room left, read such definitions again from their oldest run.
         let emptied = Vec::from_iter(remembered.into_iter().filter(|known| !state.definitions.contains_key(*known)));
         if taken.room() > 0 && !emptied.is_empty() {
             state.read(queues, emptied, claim, (now, self.lookback)).await?;
@@ -184,13 +190,15 @@ impl State {
                 return Ok(());
             }
             for (share, found) in shares.iter().zip(queues.lease(&shares).await?) {
+                // A share that got fewer runs than it asked for has emptied its queue, which `None` stands for.
                 let reached =
                     found.last().filter(|_| found.len() >= share.limit as usize).map(|(position, _)| *position);
                 self.advance(share, reached);
                 found.into_iter().filter_map(|(_, run)| run).for_each(|run| taken.add(run));
             }
         }
-        // What is known is out of date.
+        // All rounds are used up, as when other workers have emptied the known queues. Forget these definitions, so
+        // that the next claim reads them from the start.
         self.definitions.retain(|definition, _| !claim.definitions.contains(definition));
         Ok(())
     }
@@ -206,13 +214,16 @@ impl State {
     fn plan(&mut self, taken: &Tally<'_>) -> Vec<Share> {
         let mut clock = self.clock;
         let mut lanes = self.lanes(taken.claim);
-        // A lane that had to sit out does not catch up.
+        // A lane falls behind the clock while it cannot be served, as when its tenants are at their limits. Move it up
+        // to the clock, or it would get every run until it had caught up.
         lanes.iter_mut().for_each(|(.., lane)| lane.turn = lane.turn.max(clock));
         // The shares by tenant. A tenant has one for each of its lanes.
         let (mut shares, mut room) = (BTreeMap::<String, Vec<Share>>::new(), taken.room());
         while room > 0
             && let Some(next) = (0..lanes.len()).min_by_key(|index| (lanes[*index].2.turn, lanes[*index].2.opened))
         {
+            // The lane with the earliest turn gets one run, from its next tenant that has a run left and is below its
+            // limit. A lane without such a tenant drops out of this plan.
             let (definition, rank, lane) = &mut lanes[next];
             let is_own = |share: &Share| Rank::of(share) == *rank && share.definition == **definition;
             let chosen = lane.in_turn().find(|(tenant, extent)| {
@@ -240,6 +251,7 @@ impl State {
                     });
                 }
             }
+            // Charge the lane for the run. A higher cost delays its next turn more.
             (clock, lane.after, room) = (lane.turn, tenant, room - 1);
             lane.turn += rank.cost();
         }

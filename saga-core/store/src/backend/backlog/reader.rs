@@ -11,9 +11,10 @@ use uuid::Uuid;
 /// The second pass pauses this long for each run that it has read, which bounds its cost per second.
 const PAUSE_PER_RUN: Duration = Duration::from_millis(1);
 
-/// It does not pause after at most this many runs.
+/// The second pass does not pause after a scan that found at most this many runs.
 const FEW: usize = 64;
 
+/// The first pass follows the runs as they become due. The second rereads all due runs, one page per claim.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Pass {
     First,
@@ -59,6 +60,7 @@ impl Reader {
     /// claim reads the last `lookback` again.
     pub(super) fn record(&mut self, pass: Pass, runs: &[DueRun], now: Timestamp, lookback: Duration) -> bool {
         let next_page = runs.last().filter(|_| runs.len() >= pass.page() as usize).map(|run| run.position);
+        // Schedule the next page of the second pass: after each of its own pages, and after the very first scan.
         if pass == Pass::Second || self.second_at.is_none() {
             let read = u32::try_from(runs.len()).unwrap_or(u32::MAX).min(Pass::Second.page());
             self.second_at = Some(if runs.len() <= FEW { now } else { now.plus(PAUSE_PER_RUN * read) });

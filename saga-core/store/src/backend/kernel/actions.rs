@@ -41,6 +41,7 @@ pub(super) async fn perform<T: Transaction>(
     state: Option<&StateChange>,
     record: &AuditRecord,
 ) -> Attempt<T, Changed> {
+    // A batch item may be attempted twice, as when its batch is resumed. It then gets the recorded result.
     if let Some(filter) = rules::done_once(record) {
         // Taking this lock waits for any concurrent attempt at the same batch item.
         tx.load(&Load::AuditEnd).await?;
@@ -60,6 +61,7 @@ pub(super) async fn perform<T: Transaction>(
         Action::Change(Change::Refuse(reason)) => Some(reason.clone()),
         _ => result.as_ref().err().map(Refused::to_string),
     };
+    // Append the record, whose hash covers the hash of the newest one.
     let last: Option<(u64, String)> = load(tx, Load::AuditEnd).await?.pop();
     let entry = AuditEntry::after(last.as_ref().map(|(number, hash)| (*number, hash.as_str())), now, record, refusal)
         .map_err(|error| StoreError::Unavailable(format!("the audit record cannot be stored: {error}")))?;
@@ -71,6 +73,7 @@ struct Context<'t, T> {
     tx: &'t mut T,
     record: AuditRecord,
     now: Timestamp,
+    /// The name of an action and an audit number. A write is refused if that action was recorded after that number.
     unless_recorded: Option<(&'static str, u64)>,
 }
 

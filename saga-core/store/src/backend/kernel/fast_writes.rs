@@ -2,6 +2,10 @@
 //!
 //! [`FastWrite::of`] has the rules. PostgreSQL takes all such writes. A simpler statement takes the subset of
 //! [`Operation::fast_path`], in which an append neither releases an open run nor writes to another run.
+//!
+//! The *fast path* writes a run without loading it first. The statement checks the preconditions itself, and writes
+//! nothing if one fails. A write is *plain* if it needs nothing that such a statement cannot do, such as opening a
+//! review.
 
 use super::operations::{Operation, Outcome, is_rewind};
 use crate::working::{LoadedRun, Touched, WorkingSet};
@@ -85,6 +89,7 @@ impl<'a> FastWrite<'a> {
             Some(RelatedWrite::Begin(child)) => (child.run, Write::Create(NewRun::clone(child))),
             Some(RelatedWrite::Tell(post)) => (post.run, Write::Post(InboxPost::clone(post))),
         };
+        // Repeat the write to the other run in memory, to get the result that the kernel would have returned.
         let mut set = WorkingSet::default();
         recipient.into_iter().for_each(|recipient| set.load(recipient));
         let result = match self.requested {
@@ -145,6 +150,8 @@ pub fn fast_path_candidates(operations: &[impl Borrow<Operation>]) -> Vec<usize>
 
 /// Returns the indexes of the operations for which `fast_path` has a write that shares no run or key with another one.
 fn independent(operations: &[impl Borrow<Operation>], fast_path: impl Fn(&Operation) -> Option<&Write>) -> Vec<usize> {
+    // `simple` lists each run that a fast write touches: the operation's index, the run, and a new run's tenant and
+    // key. An append with a child has two consecutive items. `others` has what the remaining operations touch.
     let mut simple = Vec::with_capacity(operations.len());
     let mut others = Touched::default();
     for (index, operation) in operations.iter().map(Borrow::borrow).enumerate() {
@@ -168,6 +175,7 @@ fn independent(operations: &[impl Borrow<Operation>], fast_path: impl Fn(&Operat
     writes.filter(|parts| parts.iter().all(is_free)).map(|parts| parts[0].0).collect()
 }
 
+/// Returns the values that occur more than once.
 fn duplicates<T: Ord + Copy>(values: impl Iterator<Item = T>) -> Vec<T> {
     let mut values: Vec<T> = values.collect();
     values.sort_unstable();

@@ -64,6 +64,7 @@ pub(in crate::backend) async fn commit_in_transactions<B: Backend + ?Sized>(
     backend: &B,
     operations: Vec<Operation>,
 ) -> Result<Vec<Result<Outcome, Refused>>, StoreError> {
+    // `remaining` is a stack. A rejected part pushes its second half first, so that the results stay in order.
     let (mut results, mut remaining) = (Vec::new(), vec![&operations[..]]);
     while let Some(part) = remaining.pop() {
         match backend.transact(Job::new(Work::Operations(part.to_vec()))).await {
@@ -71,6 +72,7 @@ pub(in crate::backend) async fn commit_in_transactions<B: Backend + ?Sized>(
             Ok(Err(refused)) if part.len() <= 1 => results.push(Err(refused)),
             Ok(Err(_)) => remaining.extend([&part[part.len() / 2..], &part[..part.len() / 2]]),
             Err(error) if results.is_empty() => return Err(error),
+            // Earlier parts are committed, so return their results. The caller retries the rest.
             Err(_) => break,
         }
     }

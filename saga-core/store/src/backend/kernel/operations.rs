@@ -1,4 +1,7 @@
 //! Operations on runs: load a working set, apply the rules to it, and store the differences.
+//!
+//! A *working set* is an in-memory copy of the runs that a transaction touches. A *turn* is one run of an endless saga.
+//! A *register* is a named value that is stored apart from the runs.
 
 use super::register_changes::RegisterChanges;
 use super::{Reader, key_registers, load};
@@ -140,6 +143,7 @@ pub async fn execute<T: Transaction>(
     operations: &[impl Borrow<Operation>],
 ) -> Result<Vec<Result<Outcome, Refused>>, T::Error> {
     let mut touched = Touched::default();
+    // Lock and load what the operations need.
     operations.iter().for_each(|operation| operation.borrow().touch(&mut touched));
     let (mut set, now) = load_set(tx, touched).await?;
     let changes: Vec<_> = operations.iter().filter_map(|operation| operation.borrow().register_change()).collect();
@@ -150,6 +154,7 @@ pub async fn execute<T: Transaction>(
     let starts = Vec::from_iter(operations.iter().map(Borrow::borrow).map(start_in));
     let keys = Vec::from_iter(starts.iter().flatten().map(|new| (&*new.tenant, &*new.key)));
     let keys = key_registers(tx, keys).await?;
+    // Apply each operation in memory. The key policy may refuse a start first, as for the key of a purged run.
     for (operation, start) in operations.iter().zip(starts) {
         if let Some(Err(refused)) = start.map(|new| keys.check_start(new, now)) {
             results.push(Err(refused));
@@ -169,6 +174,7 @@ pub async fn execute<T: Transaction>(
         });
     }
     store_set(tx, set).await?;
+    // The new turns come after the set, in which their predecessors have ended.
     turns.store(tx).await?;
     registers.store(tx).await?;
     Ok(results)
@@ -280,6 +286,8 @@ pub(super) async fn load_set<T: Transaction>(
         let distinct = BTreeMap::from_iter(items.into_iter().map(|(run, item)| ((run, item.number), item)));
         distinct.into_iter().for_each(|((run, _), item)| set.load_item(run, item));
     }
+    // An append may settle the review of a quarantined run, and abandoning the run writes after its last stored entry.
+    // So load its reviews and the real end of its journal.
     if !quarantined.is_empty() {
         reviews.extend(&quarantined);
         for (run, last) in load(tx, Load::JournalEnds(quarantined)).await? {
@@ -299,6 +307,7 @@ pub(super) async fn store_set<T: Transaction>(tx: &mut T, set: WorkingSet) -> Re
     let rewinds: Vec<_> = changes.entries.iter().filter(|(_, entry)| entry.kind == REWIND).cloned().collect();
     tx.store(changes).await?;
     for (run, rewind) in rewinds {
+        // Find the signals that were received by the discarded calls: the call `target` and all later ones.
         let Some(target) = number_in(&rewind, "/went_back/to") else { continue };
         let received = Query::EntriesOfKind { runs: vec![run], kind: "signal_received" };
         let mut numbers = Vec::new();

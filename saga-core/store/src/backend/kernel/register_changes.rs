@@ -1,4 +1,6 @@
 //! The registers that the writes of one transaction add and delete.
+//!
+//! A *register* is a named value that is stored apart from the runs. The changes are collected here, and written last.
 
 use super::load;
 use crate::backend::{Load, Mutation, Transaction};
@@ -39,7 +41,9 @@ impl RegisterChanges {
             (RegisterChange::Add { name, value }, Written::Created { .. } | Written::Appended { .. }) => {
                 drop(self.added.insert(name, value))
             }
+            // The write neither created a run nor appended to one, as with a repeated start, so it adds no register.
             (RegisterChange::Add { .. }, _) => {}
+            // An earlier write of this transaction added the register, so the two changes cancel out.
             (RegisterChange::Delete { name, value }, _) if self.added.get(&name) == Some(&value) => {
                 self.added.remove(&name);
             }

@@ -2,6 +2,8 @@
 //!
 //! PostgreSQL's `saga_is_removable` and SQLite's `saga_removable_runs` repeat the rule for purges in SQL. A change to
 //! it needs a migration of both, and a case in `tests/databases/sql_purge.rs`.
+//!
+//! A *turn* is one run of an endless saga. A *family* is a run with its ancestors and descendants.
 
 use super::{Reader, key_registers, load};
 use crate::backend::{Load, Mutation, OpenReview, Query, Transaction};
@@ -90,6 +92,7 @@ async fn remember_keys<T: Transaction>(tx: &mut T, mut rows: Vec<RunRow>) -> Res
     rows.retain(|row| !parents.contains_key(&row.run));
     // A permanent digest comes last, and so replaces that of a later turn.
     rows.sort_by_key(|row| is_keyed_run(row.run));
+    // Write one register for each key, unless it already has a permanent one (without `until`).
     let mut values = BTreeMap::new();
     for row in &rows {
         let name = PurgedKey::register(&row.tenant, key_of(row).1);
@@ -102,11 +105,13 @@ async fn remember_keys<T: Transaction>(tx: &mut T, mut rows: Vec<RunRow>) -> Res
     if !stored.0.contains_key(KEY_POLICY_REGISTER) {
         values.insert(KEY_POLICY_REGISTER.to_owned(), "{}".to_owned());
     }
+    // `ChangeRegisters` cannot replace a value, so delete the old registers first.
     let delete = Vec::from_iter(stored.0.into_iter().filter(|(name, _)| values.contains_key(name)));
     tx.apply(&Mutation::ChangeRegisters { add: Vec::new(), delete }).await?;
     tx.apply(&Mutation::ChangeRegisters { add: Vec::from_iter(values), delete: Vec::new() }).await.map(drop)
 }
 
+/// Returns whether the key starts with a run ID and a colon, as those of children and detached runs do.
 fn may_be_child(row: &&RunRow) -> bool {
     row.key.split_once(':').is_some_and(|(id, _)| id.parse::<RunId>().is_ok())
 }
@@ -167,6 +172,7 @@ async fn in_open_recovery<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result
 /// A child's key starts with its parent's ID and a colon. A detached run has the same kind of key, but is not part of
 /// the family. Only a run's first journal entry shows whether it is a child.
 async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<HashSet<RunId>, R::Error> {
+    // Walk up, one generation at a time, and find the open ancestors.
     let mut parents: HashMap<RunId, RunId> = HashMap::new();
     let mut upwards: Vec<RunId> = ended.iter().filter(may_be_child).map(|row| row.run).collect();
     while !upwards.is_empty() {
@@ -177,6 +183,8 @@ async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result
     let ancestors = Vec::from_iter(parents.values().copied().collect::<HashSet<_>>());
     let ended_ancestors: HashSet<RunId> = HashSet::from_iter(reader.rows_for(&ancestors, Query::EndedRuns).await?);
     let mut open: HashSet<RunId> = ancestors.into_iter().filter(|run| !ended_ancestors.contains(run)).collect();
+    // Walk down, and find the open descendants. `;` follows `:` in ASCII, so each range covers the keys that start with
+    // a run's ID and a colon.
     let mut visited: HashSet<RunId> = ended.iter().map(|row| row.run).collect();
     let mut downwards: Vec<(RunId, String)> = ended.iter().map(|row| (row.run, row.tenant.clone())).collect();
     while !downwards.is_empty() {
@@ -196,6 +204,7 @@ async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result
     }
     // The bound matters only if damaged journals form a cycle.
     let ancestors = |run: &RunId| std::iter::successors(parents.get(run), |run| parents.get(run)).take(parents.len());
+    // An open run keeps all of its ancestors and descendants.
     let descendants_of_open = parents.keys().filter(|run| ancestors(run).any(|ancestor| open.contains(ancestor)));
     Ok(open.iter().flat_map(ancestors).chain(descendants_of_open).copied().collect())
 }

@@ -217,6 +217,8 @@ impl<B: Backend> Store for Kernel<B> {
         Box::pin(async move {
             let open: Vec<OpenReview> = reader.rows_for(&runs, Query::OpenReviews).await?;
             let open: HashMap<_, _> = open.into_iter().map(|open| ((open.run, open.review), open.row)).collect();
+            // A review has ended if it is not open, or if the open one with its number has another opening time. One
+            // that cannot be decoded counts as open.
             reviews.retain(|(run, review, opened)| {
                 open.get(&(*run, *review)).is_none_or(|row| row.as_ref().is_some_and(|row| row.opened != *opened))
             });
@@ -262,6 +264,7 @@ impl<B: Backend> Store for Kernel<B> {
                     runs.iter().zip(&results).filter(|(_, result)| result.is_ok() == is_ok).map(|(run, _)| *run),
                 )
             };
+            // A run may have been refused because its row cannot be decoded. Only the backend can quarantine it then.
             let refused = with_result(false);
             // An older backend does not support this, which must not hide the runs that were quarantined.
             if !refused.is_empty()
