@@ -33,6 +33,7 @@ pub(crate) async fn deduplicate(context: RequestContext, request: Request, next:
         Ok(body) => body,
         Err(rejection) => return rejection.into_response(),
     };
+    // The field `once` is the one-time key. The field `again` is set when the user confirms a repeat.
     let has_key = Fields::parse(&body).get("once").is_some();
     let digest_of = |body: &[u8]| -> FormDigest {
         // Not the whole principal: its origin changes with the user's network.
@@ -42,7 +43,9 @@ pub(crate) async fn deduplicate(context: RequestContext, request: Request, next:
     };
     let fields = Vec::from_iter(form_urlencoded::parse(&body).into_owned());
     let values = fields.iter().filter(|(name, _)| !matches!(name.as_str(), "once" | "again"));
+    // `digest` identifies this submission, and `of_values` the same values under any key.
     let (digest, of_values) = (digest_of(&body), digest_of(format!("{:?}", Vec::from_iter(values.clone())).as_bytes()));
+    // Sending a signal twice, or asking for a run twice, has a second effect, so the user must confirm it.
     let is_repeatable = parts.uri.path().ends_with("/signal") || fields.contains(&("action".into(), "run".into()));
     let submissions = context.state.submissions.clone();
     if has_key
@@ -81,6 +84,7 @@ pub(crate) async fn deduplicate(context: RequestContext, request: Request, next:
                 PageError::new(StatusCode::INTERNAL_SERVER_ERROR, message).into_response()
             })
         }
+        // This is a duplicate: wait for the outcome of the first submission.
         Err(mut first) => match first.wait_for(Option::is_some).await.ok().and_then(|first| first.clone()) {
             Some(submission) => replay(&context, submission),
             None => {

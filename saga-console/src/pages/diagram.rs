@@ -40,6 +40,7 @@ pub(crate) fn draw(context: &RequestContext, diagram: &Diagram) -> Markup {
     };
     let layout = lay_out(&widths, &diagram.edges.iter().map(edge).collect::<Vec<_>>());
     let mut edges: Vec<_> = diagram.edges.iter().zip(&layout.paths).zip(&layout.labels).collect();
+    // Draw the taken edges last, so that they lie on top.
     edges.sort_by_key(|((edge, _), _)| edge.is_taken);
     let has_run = diagram.nodes.iter().any(|node| node.mark.visit.is_some());
     html! {

@@ -1,4 +1,6 @@
 //! Layered top-down layout of a directed graph, in the style of Sugiyama. Pure geometry, in pixels.
+//!
+//! A *layer* is a horizontal row of the drawing. A *back edge* closes a cycle, and is laid out as if it were reversed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -65,6 +67,7 @@ pub(crate) fn lay_out(widths: &[i32], edges: &[Edge]) -> Layout {
     let oriented = |index: usize, edge: &Edge| {
         if back_edges.contains(&index) { (edge.to, edge.from) } else { (edge.from, edge.to) }
     };
+    // The index of each valid edge, with its upper and its lower node.
     let forward: Vec<(usize, (usize, usize))> = edges
         .iter()
         .enumerate()
@@ -78,7 +81,9 @@ pub(crate) fn lay_out(widths: &[i32], edges: &[Edge]) -> Layout {
             layers[*to] = layers[*to].max(layers[*from] + 1);
         }
     }
-    // Labels get a layer of their own next to their source. A back edge needs one too, or it would cover its opposite.
+    // Reserve a layer for labels next to the source of each labelled edge. If A leads to B in the next layer and B back
+    // to A, the two edges would overlap, so such a back edge gets that extra layer even without a label. Each key is
+    // the layer of nodes above the extra layer, and each value is the height of its tallest label.
     let mut label_heights = BTreeMap::<usize, i32>::new();
     for (index, (from, to)) in &forward {
         let (label, is_back) = (edges[*index].label, back_edges.contains(index));
@@ -88,7 +93,10 @@ pub(crate) fn lay_out(widths: &[i32], edges: &[Edge]) -> Layout {
         }
     }
     let bands = bands(layers.iter().copied().max().unwrap_or_default(), &label_heights);
+    // Renumber the layers: each node moves down by the number of label layers above it.
     layers.iter_mut().for_each(|layer| *layer += label_heights.range(..*layer).count());
+    // Give each node a slot with the same index, and each edge a slot in every layer that it crosses. A route lists the
+    // slots of an edge from top to bottom, and `labels` has the slot that holds its label.
     let slot = |layer, width| Slot { layer, width, x: 0, up: Vec::new(), down: Vec::new() };
     let mut slots: Vec<Slot> = widths.iter().zip(&layers).map(|(width, layer)| slot(*layer, *width)).collect();
     let (mut routes, mut labels) = (vec![Vec::new(); edges.len()], vec![None; edges.len()]);
@@ -109,6 +117,7 @@ pub(crate) fn lay_out(widths: &[i32], edges: &[Edge]) -> Layout {
         }
         routes[*index] = route;
     }
+    // Position the slots horizontally, and convert them to coordinates that start at the left margin.
     position_layers(&mut slots);
     let left = slots.iter().map(|slot| slot.x - slot.width / 2).min().unwrap_or_default() - MARGIN;
     let right = slots.iter().map(|slot| slot.x + slot.width / 2).max().unwrap_or_default() + MARGIN;
@@ -143,6 +152,7 @@ fn bands(last: usize, label_heights: &BTreeMap<usize, i32>) -> Vec<(i32, i32)> {
 fn find_back_edges(node_count: usize, edges: &[Edge]) -> BTreeSet<usize> {
     let (mut closing, mut seen, mut on_stack) = (BTreeSet::new(), vec![false; node_count], vec![false; node_count]);
     for start in 0..node_count {
+        // The stack of the search: each node, with the index at which to resume the scan of `edges`.
         let mut route = vec![(start, 0)];
         while let Some((at, next)) = route.pop() {
             if next == 0 {
@@ -183,6 +193,7 @@ fn position_layers(slots: &mut [Slot]) {
             let layer = &mut layers[if is_down { step } else { last - step }];
             let target: Vec<(i32, usize)> =
                 layer.iter().map(|index| (barycentre(slots, *index, is_down), *index)).collect();
+            // The last four sweeps keep the order, so that the positions can settle.
             if round < ROUNDS - 4 {
                 let mut order = target.clone();
                 order.sort_by_key(|(x, _)| *x);
@@ -230,11 +241,13 @@ fn spread(slots: &mut [Slot], layer: &[usize], target: impl Fn(usize) -> i32) {
     }
 }
 
+/// Returns the points at which an edge enters and leaves each slot of its route, from its source to its target.
 fn path_points(route: &[usize], nodes: &[NodeBox], heights: &[i32], is_back_edge: bool) -> Vec<(i32, i32)> {
     let mut points = Vec::new();
     for (at, index) in route.iter().enumerate() {
         let mut node = nodes[*index];
-        // A back edge that shared the ends of other edges would seem to have their direction.
+        // Edges attach at the centre of a node, where a back edge would seem to point down like the others. Move its
+        // ends a quarter of the width to the side.
         if is_back_edge && (at == 0 || at + 1 == route.len()) {
             let neighbour = nodes[route[at.abs_diff(1)]];
             node.x += if neighbour.x < node.x { -node.width / 4 } else { node.width / 4 };

@@ -2,6 +2,8 @@
 //!
 //! A few very long periods without an event are compressed, so that milliseconds of work stay visible next to days of
 //! waiting. Everything else shares one linear scale.
+//!
+//! A compressed period is called a *fold*.
 
 use saga_core::Timestamp;
 use saga_operator::text::duration;
@@ -48,6 +50,8 @@ impl Axis {
         instants.sort_unstable();
         let (start, end) = (instants.first().copied().unwrap_or(Timestamp(0)), instants.last().copied());
         let end = end.unwrap_or(start);
+        // Choose the folds: as many of the longest gaps as possible, provided that the shortest of them is still much
+        // longer than `rest`, the time that stays linear.
         let mut gaps: Vec<(Timestamp, Timestamp)> = instants.windows(2).map(|pair| (pair[0], pair[1])).collect();
         let length = |(from, to): &(Timestamp, Timestamp)| to.since(*from);
         gaps.sort_by_key(|gap| std::cmp::Reverse(length(gap)));
@@ -58,6 +62,7 @@ impl Axis {
         gaps.truncate(count);
         gaps.sort_unstable();
 
+        // Divide the width. Each fold gets 28%, and all folds together at most 64%, unless no linear time is left.
         let folds = count as f64;
         let folded_width =
             if linear == 0.0 && count > 0 { 100.0 - MIN_WIDTH * (folds + 1.0) } else { (folds * 28.0).min(64.0) };

@@ -79,6 +79,7 @@ fn groups(rows: &[Row]) -> Vec<(bool, &[Row])> {
     let is_shown = |index: usize| index < FIRST_ROWS || index + LAST_ROWS >= rows.len() || notable.contains(&index);
     let (mut groups, mut first) = (Vec::new(), 0);
     for next in (1..=rows.len()).filter(|next| *next == rows.len() || is_shown(*next) != is_shown(next - 1)) {
+        // A group of fewer than four rows is not worth collapsing.
         groups.push((is_shown(first) || next - first < 4, &rows[first..next]));
         first = next;
     }

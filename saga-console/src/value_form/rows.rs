@@ -21,6 +21,7 @@ pub(super) fn edit(submitted: &Fields) -> PageResult<Option<Fields>> {
     if let Some(list) = submitted.untrimmed("add") {
         return Ok(Some(resized(submitted, list, 1)));
     }
+    // The button names a row as `list.index`. Drop the fields of that row, and move the later rows up by one.
     let Some(row) = submitted.untrimmed("remove") else { return Ok(None) };
     let (list, removed) = row.rsplit_once('.').unwrap_or(("", row));
     let removed: usize = removed.parse().map_err(|_| PageError::invalid("Nothing was done: there is no such row."))?;

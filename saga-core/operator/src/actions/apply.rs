@@ -76,7 +76,8 @@ impl Operator {
     /// Fails like [`Operator::plan`]. An action with several writes, such as pausing a family, may then be partly done.
     pub async fn apply(&self, plan: &ActionPlan, reason: &str) -> Result<Result<ActionOutcome, Refusal>, ClientError> {
         let mut execution = self.execution(Mode::Apply(plan), &plan.action, reason);
-        // A cancel also undoes the effects that the run makes after it was planned.
+        // A run may complete another step between the plan of a cancel and this call, which changes the token. The
+        // cancel undoes that step too, so its token is not compared.
         execution.shown_token =
             Some(plan.token.as_str()).filter(|_| !matches!(plan.action, OperatorAction::Cancel { .. }));
         self.execute(&plan.action, execution).await

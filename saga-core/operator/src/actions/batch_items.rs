@@ -1,4 +1,6 @@
 //! The action that a batch performs for one run, and the decisions that only a person who sees the run may make.
+//!
+//! An *item* is one run of a batch. A *mark* is a decision that states a step's outcome, such as `mark_applied`.
 
 use super::action::OperatorAction;
 use super::batch_operation::BatchOperation;
@@ -36,6 +38,7 @@ impl Operator {
         seen: Option<AuditPosition>,
     ) -> Result<Result<bool, String>, ClientError> {
         let refuse = |reason: &str| Ok(Err(reason.to_owned()));
+        // Find the run, the review and the decision. Other actions need none of the checks below.
         let (id, row, decision) = match action {
             OperatorAction::Approve { run, review, proposed_at, .. } => {
                 let row = self.client.review(*run, *review).await?;
@@ -61,6 +64,7 @@ impl Operator {
         // An undo and the end of a backoff also reach the children.
         let reaches_children = decision == Action::Compensate || row.is_none();
         let handling = self.client.handling(id, loaded.or(read.as_ref()), |_| reaches_children).await?;
+        // Refuse if a person may already be handling the run.
         if handling.is_replaced && row.is_some() && may_send(decision) {
             return refuse("it was restarted, so continuing it could do its work twice: decide it individually");
         }
@@ -75,6 +79,7 @@ impl Operator {
                 return refuse("it or a related run has a new note: read it, and handle the run individually");
             }
         }
+        // Refuse if the state of the step does not support the decision.
         let call = row.as_ref().and_then(|row| row.review.call);
         let is_pending = loaded.or(read.as_ref()).zip(call).is_some_and(|(run, call)| run.is_still_pending(call));
         if is_pending && matches!(decision, Action::MarkNotApplied | Action::Compensate) {

@@ -128,7 +128,8 @@ struct Builder<'a> {
     has_amounts: bool,
     skips_cancelled: bool,
     skips_backoffs: bool,
-    /// Whether a filter without an error code selects the runs. It may be meant for an outage, not for a recovery.
+    /// Whether to skip reviews about lost commits. A retry of all runs after an outage must not dismiss them by
+    /// accident, so a filter selects them only if it names an error code.
     skips_concerns: bool,
     /// The batch whose marks and cancels do not prevent a restart.
     follows: Option<Uuid>,
@@ -257,6 +258,7 @@ impl Builder<'_> {
 
     /// `folded` has the runs whose journals were read already.
     async fn add_page(&mut self, mut rows: Vec<RunRow>, mut folded: BTreeMap<RunId, Run>) -> Result<(), ClientError> {
+        // Move the rows that have a refusal to `skipped`, and keep the others.
         rows.retain(|row| self.refusal_by_row(row).map(|reason| self.skipped.add(reason, row.run)).is_none());
         let client = self.operator.client.unrestricted();
         let needs_journals = matches!(self.operation, BatchOperation::Retry | BatchOperation::MarkAndRestart);
@@ -302,6 +304,7 @@ impl Builder<'_> {
         }
     }
 
+    /// Decides whether the batch includes a run. `run` is its folded journal, if that was read.
     async fn judge(&mut self, row: &RunRow, run: Option<&Run>) -> Verdict {
         if self.items.len() >= MAX_RUNS {
             return skip(format!("a batch has at most {MAX_RUNS} runs"));
@@ -339,6 +342,7 @@ impl Builder<'_> {
             }
             return self.judge_review(listed, run).await;
         }
+        // No review fits. A retry can still end a backoff, and any other operation skips the run.
         let reason = match (wanted, reviews.first().map(|listed| &listed.review)) {
             (_, Some(review)) if review.requested.is_some() => Some("its review is decided already".to_owned()),
             (Some(action), Some(review)) => {
@@ -394,6 +398,7 @@ impl Builder<'_> {
         Ok(Ok(Item { review: Some(review.review), description, affected: vec![(review.run, calls)], has_note }))
     }
 
+    /// Decides whether a retry includes a run that has no review to retry, but may have a backoff to end.
     async fn judge_backoff(&mut self, row: &RunRow, run: Option<&Run>) -> Verdict {
         if let Err(refusal) = self.operator.require_owner("act on a run", &row.owner) {
             return skip(refusal.to_string());

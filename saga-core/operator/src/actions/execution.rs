@@ -2,6 +2,9 @@
 //!
 //! Each action is one function: it runs its checks, calls [`Execution::proceed`], and then writes. Planning runs the
 //! same function and stops at `proceed`, so a plan cannot drift from the action.
+//!
+//! A plan's *token* is a digest of the state that the plan depends on. If the caller passes back the token of the plan
+//! that it has shown, and the state has changed since, the action is refused as stale.
 
 use super::plan::{ActionOutcome, ActionPlan, PlanDetails};
 use super::receipts::{Accepted, IdempotencyKey};

@@ -37,7 +37,7 @@ impl OperatorClient {
         }
     }
 
-    /// The review asks a person for a signal. The signal's own declaration decides, whatever the steps declare.
+    /// Decides for a review that asks a person for a signal. Only the declaration of that signal counts.
     async fn answer_needs_two(&self, row: &ListedReview, action: Action) -> Result<bool, ClientError> {
         let values = self.values(&row.definition).await?.unwrap_or_default();
         let Some(signal) = subject(&row.review, action) else { return Ok(false) };
@@ -76,6 +76,7 @@ impl OperatorClient {
     /// Compares the amounts of the affected calls, and of the children that they have started, with their thresholds.
     async fn amounts_need_two(&self, row: &ListedReview, action: Action) -> Result<bool, ClientError> {
         let Some(member) = if_readable(self.member(row.review.run).await)? else { return Ok(true) };
+        // A decision about the whole run affects every call whose effect may still exist, which `left` returns.
         let calls = match row.review.call {
             Some(call) if subject(&row.review, action).is_some() => vec![call],
             _ => left(&member.run),
@@ -85,9 +86,10 @@ impl OperatorClient {
     }
 }
 
-/// After a restore, a review asks whether the run took another path in the lost period, and `retry` answers that it did
-/// not. The run then relies on that statement, as it does on a mark. The exception is the review about a step that may
-/// have been sent, where the marks are the statements.
+/// Returns whether this `retry` vouches for the lost period, the time whose commits a restore has lost. For example, a
+/// review asks whether the run took another path in that period, and `retry` answers that it did not. The run then
+/// relies on that answer, so it is as irrevocable as `mark_applied`. A review about a step that may have been sent is
+/// the exception: there, the operator states the outcome with `mark_applied` or `mark_not_applied`.
 fn confirms_lost_period(review: &ReviewRow, action: Action) -> bool {
     action == Action::Retry && Concern::of(&review.last).is_some_and(|concern| concern != Concern::Step)
 }

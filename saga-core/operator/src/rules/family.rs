@@ -1,4 +1,7 @@
 //! The family of a run. Previews and the two-person rule must also count the effects of descendants.
+//!
+//! A *family* is a run with its ancestors and descendants. An effect is *kept* if its step declares `no_undo`, so that
+//! it remains when the run is undone.
 
 use crate::OperatorClient;
 use crate::client::if_readable;
@@ -110,7 +113,7 @@ impl OperatorClient {
         })
     }
 
-    /// Loads the ancestors of a run. Like `descendants`, it ignores the access.
+    /// Loads the ancestors of a run, including those that the operator has no access to.
     pub(crate) async fn ancestors(&self, run: &Run) -> Result<Ancestors, ClientError> {
         let mut found = Ancestors::default();
         while let Some(parent) = found.runs.last().unwrap_or(run).parent {

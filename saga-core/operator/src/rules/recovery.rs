@@ -3,6 +3,9 @@
 //! After the finish, a signal counts as new, and a missing `once` claim as never taken. A restored run that has not
 //! caught up could still send the signal that it sent in the lost period, or take its claim again, and so double an
 //! effect.
+//!
+//! The *lost period* is the time whose commits the store has lost, as by a restore from a backup. A run or a schedule
+//! is *behind* while it may still repeat work of that period.
 
 use crate::client::if_readable;
 use crate::{OperatorClient, open_states};

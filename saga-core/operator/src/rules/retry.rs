@@ -30,8 +30,9 @@ impl OperatorClient {
         Ok(Ok(()))
     }
 
-    /// A charge is in doubt on Friday, and its review is decided on Monday. The service keeps keys for a day. If the
-    /// journal cannot be read here, the check is left to the worker, which repeats it before the retry.
+    /// Returns whether the service may have forgotten the idempotency key. For example, it keeps keys for a day, and a
+    /// charge that is in doubt on Friday is reviewed on Monday. If the journal cannot be read here, the check is left
+    /// to the worker, which repeats it before the retry.
     async fn has_key_expired(&self, row: &RunRow, call: CallNumber) -> Result<bool, ClientError> {
         let retentions = self.values(&row.definition).await?.unwrap_or_default().keys;
         if !retentions.is_empty()

@@ -168,6 +168,7 @@ impl Operator {
             return held_up(format!("waits for its child, run {child}, which is {state}"), true);
         }
         let now = store.now().await?;
+        // Count the scheduled times that have passed since the run was created. Only 0, 1 and "more" matter.
         let times = status.cron.iter().flat_map(|cron| cron.times_after(row.created));
         let outlasted = times.take(2).take_while(|time| time.instant() <= now).count();
         if status.backlog == 0 && outlasted == 0 {

@@ -42,6 +42,7 @@ impl ShardedStore {
         }
     }
 
+    /// Lists oldest first. The cursor applies only to its own shard, and later shards are read from their start.
     async fn audit_after(&self, filter: AuditFilter, after: u64, limit: u32) -> Entries {
         let ((first, mut after), mut entries) = (split_number(after), Vec::new());
         for shard in first..self.indices().end {
@@ -54,6 +55,8 @@ impl ShardedStore {
         Ok(entries)
     }
 
+    /// Lists newest first. The cursor names a record of one shard, so that record's time locates the cursor on the
+    /// other shards. A cursor of 0 starts at the newest record.
     async fn audit_before(&self, filter: AuditFilter, before: u64, limit: u32) -> Entries {
         let (cursor_shard, number) = split_number(before);
         let has_cursor = number > 0 && self.indices().contains(&cursor_shard);

@@ -56,6 +56,7 @@ pub(super) struct Graph<'a> {
     pub(super) roles: Vec<Role<'a>>,
     /// The outgoing edges of each node.
     pub(super) next: Vec<Vec<usize>>,
+    /// The forks, by the node at which each starts.
     pub(super) forks: BTreeMap<usize, Fork>,
     /// The edges that a refused step never takes. Empty for the definitions of earlier releases.
     pub(super) success_edges: &'a BTreeSet<usize>,
@@ -96,6 +97,7 @@ impl<'a> Graph<'a> {
 
     /// Nodes are in source order, so forks nest like brackets.
     fn find_forks(&mut self) {
+        // A stack of the forks that are not joined yet, each with the nodes at which its branches end.
         let mut open: Vec<(usize, Vec<usize>)> = Vec::new();
         for node in 0..self.roles.len() {
             match (self.roles[node], open.last_mut()) {

@@ -2,6 +2,9 @@
 //!
 //! A body receives results one at a time, in journal order, and runs until it makes its next calls. The model does the
 //! same. It cannot evaluate conditions, so it takes every edge, and a path dies when it disagrees with the journal.
+//!
+//! A *fork* is a `join!`, `all!` or `first!`, and a *frame* is one execution of it. A *thread* is the body or one
+//! branch of a frame. A function that returns several states returns alternatives, and an empty result ends the path.
 
 use super::calls::{Call, Exit, Operation};
 use super::graph::{Graph, Role};
@@ -12,7 +15,9 @@ type FrameId = (usize, usize);
 /// The next action of a branch, or of the body itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Action {
+    /// Leave this node by any edge that the exit allows.
     Leave(usize, Exit),
+    /// Follow this edge to its target.
     Follow(usize),
     /// The body has returned at this node.
     Return(usize),
@@ -33,6 +38,7 @@ struct Frame {
     starting: Option<usize>,
     /// Whether another item may start when one ends.
     has_items: bool,
+    /// The number of branches that have started and not ended.
     live: usize,
     /// The edge by which the first failed branch left.
     failure: Option<usize>,
@@ -274,6 +280,7 @@ impl<'a> Machine<'a> {
         });
         let losers: Vec<usize> =
             state.blocked.extract_if(.., |(_, thread)| closed.contains(&thread.frame)).map(|(call, _)| call).collect();
+        // The calls that are still blocked in the frame lose. This path is possible only if the journal agrees.
         let joining = self.graph.next[fork.joined - 1].first().copied();
         let Some(edge) = failure.or(joining).filter(|_| losers.iter().all(|call| self.calls[*call].has_lost)) else {
             return Vec::new();
@@ -301,6 +308,7 @@ impl<'a> Machine<'a> {
     }
 }
 
+/// Returns transitions to these states that record no edge and no call.
 fn silent(states: impl IntoIterator<Item = State>) -> Transitions {
     states.into_iter().map(|state| (Event::default(), state)).collect()
 }

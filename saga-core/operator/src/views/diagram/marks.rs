@@ -1,4 +1,7 @@
 //! The state of a run at each node of its graph.
+//!
+//! A node's *mark* is what the diagram shows about the run there. The journal does not name nodes, so `paths` finds the
+//! *places* of each call: the nodes at which it may have been made. A call with only one place is *certain*.
 
 use super::calls::{Call, Operation, calls};
 use super::graph::{Graph, Role};
@@ -92,6 +95,7 @@ pub(super) fn marks(
     let all = calls(run, entries);
     let current: Vec<Call<'_>> = all.iter().filter(|call| !run.is_rewound(call.number)).copied().collect();
     let found = agreement(graph, &current, ending(run));
+    // Rewound calls are not on the current path. Place them by matching the calls as they were before each rewind.
     let mut rewound = BTreeMap::new();
     let rewinds = run.withdrawn();
     for (index, range) in rewinds.iter().enumerate().skip(rewinds.len().saturating_sub(MARKED_REWINDS)) {
@@ -102,6 +106,7 @@ pub(super) fn marks(
         let places = agreement(graph, &before, Ending::Open).places;
         rewound.extend(places.into_iter().filter(|(call, _)| range.contains(&call.0)));
     }
+    // Group the calls by node, and derive the mark of each node from its calls.
     let mut placed = vec![Vec::new(); graph.roles.len()];
     for (&call, places) in rewound.iter().chain(&found.places) {
         let call = Placed { call, visit: visit(run, call, children), is_certain: places.len() == 1 };
@@ -115,6 +120,7 @@ pub(super) fn marks(
         (_, is_reached) => mark_node(run, calls, is_reached),
     };
     let mut marks = Vec::from_iter(placed.iter().enumerate().map(mark));
+    // The start of the `after_undo` saga is not a call, so only its journal entry shows it.
     if entries.iter().any(|entry| entry.kind == "detached" && entry.call.is_none()) {
         let after_undo = marks.iter_mut().zip(&graph.roles).filter(|(_, role)| **role == Role::AfterUndo);
         after_undo.for_each(|(mark, _)| mark.visit = Some(Visit::Passed));
@@ -151,6 +157,7 @@ struct Placed {
     is_certain: bool,
 }
 
+/// Combines the calls at one node. `is_reached` says whether every path that explains the journal passes the node.
 fn mark_node(run: &Run, calls: &[Placed], is_reached: bool) -> Mark {
     let is_open = |placed: &Placed| run.ended().is_none() && placed.visit <= Visit::Waiting;
     let current = || calls.iter().filter(|placed| !run.is_rewound(placed.call));
@@ -178,6 +185,8 @@ fn mark_node(run: &Run, calls: &[Placed], is_reached: bool) -> Mark {
 
 /// Describes the end that the body has reached. The run may still be undoing, or its parent may have recalled it.
 fn visit_of_end(run: &Run) -> Option<Visit> {
+    // The second field says whether the run has begun to unwind, and the third whether it had completed as a held
+    // child.
     match (run.ended(), run.cause.is_some(), run.held.is_some()) {
         (Some(End::Abandoned { .. }), _, true) => Some(Visit::Abandoned),
         (None, true, true) => Some(Visit::Undoing),
@@ -230,6 +239,7 @@ fn visit(run: &Run, call: CallNumber, children: &ChildStates) -> Visit {
         _ if run.is_rewound(call) => Visit::Rewound,
         Some(CallState::Wait(wait)) => match (&wait.ended, &wait.kind) {
             (None, _) if goes_forward => Visit::Waiting,
+            // `Some(Some(_))` is a wait that received its signal, and `Some(None)` one that ended without a signal.
             (Some(Some(_)), _) => Visit::Passed,
             (None, _) => Visit::Stopped,
             (Some(None), _) if run.has_lost(call) => Visit::Stopped,

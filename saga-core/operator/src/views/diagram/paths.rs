@@ -1,4 +1,7 @@
 //! Finds all paths through a graph that explain a journal, and the facts on which they agree.
+//!
+//! A journal records calls, but not the branches that the body took, so several paths may *explain* it by making the
+//! same calls in the same order. The search explores the states of the model in `machine`. Node 0 is the start.
 
 use super::calls::{Call, Operation};
 use super::graph::{Graph, Role};
@@ -35,6 +38,7 @@ pub(super) struct Agreement {
 /// The explored states, each with the transitions that lead to it.
 #[derive(Default)]
 struct Search {
+    /// For each state, by its ID: the ID of each predecessor, with the event that leads from there.
     sources: Vec<Vec<(usize, Event)>>,
     /// The states in which all calls are made, each with the node at which the body has returned.
     complete: Vec<(usize, Option<usize>)>,
@@ -51,6 +55,7 @@ pub(super) fn agreement(graph: &Graph<'_>, calls: &[Call<'_>], ending: Ending) -
     let Some(search) = search.flatten().filter(|search| !search.complete.is_empty()) else {
         return by_name(graph, calls);
     };
+    // Prefer the paths that end as the run did. If there are none, use all paths that make every call.
     let is_the_end = |node: usize| match (ending, graph.roles[node]) {
         (Ending::Open, _) => false,
         (Ending::Refused, role) => role != Role::End(Shape::Completed),
@@ -67,7 +72,8 @@ pub(super) fn agreement(graph: &Graph<'_>, calls: &[Call<'_>], ending: Ending) -
 /// Explores all reachable states. Returns `None` if that exceeds the budget.
 fn explore(machine: &Machine<'_>, calls: usize) -> Option<Search> {
     let mut search = Search { sources: vec![Vec::new()], complete: Vec::new() };
-    // Progress never decreases, so the states of a finished level are not needed again.
+    // A level maps the states with the same progress to their IDs. Progress never decreases, so the states of a
+    // finished level are not needed again.
     let mut levels = BTreeMap::from([(0, BTreeMap::from([(State::start(), 0)]))]);
     let mut budget = BUDGET;
     while let Some((level, mut known)) = levels.pop_first() {
@@ -95,6 +101,7 @@ fn explore(machine: &Machine<'_>, calls: usize) -> Option<Search> {
 /// Intersects all paths from the start to the states in `last`.
 fn common(graph: &Graph<'_>, calls: &[Call<'_>], search: &Search, last: &[usize]) -> Agreement {
     let mut agreement = Agreement { is_traced: true, ..Agreement::default() };
+    // Walk backwards from `last`. A state is live if it lies on one of the paths, so only its calls are placed.
     let (mut live, mut pending): (BTreeSet<usize>, _) = (last.iter().copied().collect(), last.to_vec());
     while let Some(state) = pending.pop() {
         for (from, event) in &search.sources[state] {

@@ -1,4 +1,6 @@
 //! The edges that a run can take. A stored graph has an edge for each `?`, even after a call that cannot fail.
+//!
+//! The *pivot* is a run's first irreversible step. Once it has taken effect, the run can no longer end as refused.
 
 use super::graph::{Graph, Role};
 use saga_model::contract::Reversibility;
