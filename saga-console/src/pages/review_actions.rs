@@ -76,10 +76,12 @@ pub(crate) async fn withdraw(context: RequestContext, ReviewPath(run, review): R
 
 pub(crate) async fn assign(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
     let to = form.get("to");
+    // The field `was` has the assignee that the page showed, and is blank for nobody.
     let seen_assignee = form.has("was").then(|| form.get("was").map(str::to_owned));
     let action = OperatorAction::Assign { run, review, to: to.map(str::to_owned), seen_assignee };
     let people = context.people();
     let is_known = |to: &str| people.iter().any(|(id, _)| id == to) || people.is_empty();
+    // An unknown ID may be a typo, so ask once. The field `anyway` has the ID that the user has confirmed.
     if let Some(to) = to.filter(|to| form.has("was") && !is_known(to) && form.get("anyway") != Some(to))
         && !matches!(context.operator.plan(action.clone()).await?.refusal, Some(Refusal::Stale(_)))
     {

@@ -69,6 +69,7 @@ impl Claims<'_> {
                 find(source, flag).filter(|_| values.any(|known| known.eq_ignore_ascii_case(value))).map(is_true)
             })
         });
+        // If the flags disagree, `false` wins.
         flags.min()
     }
 }

@@ -71,6 +71,7 @@ impl Operator {
         })
     }
 
+    /// Returns the highest ancestor that the operator can reach through visible runs, or else the run itself.
     async fn topmost_visible(&self, mut run: RunId) -> Result<RunId, ClientError> {
         let Some(loaded) = if_readable(self.engine().inspect(run).await)? else { return Ok(run) };
         for parent in self.client.ancestors(&loaded).await?.ids() {

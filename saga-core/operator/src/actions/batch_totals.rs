@@ -63,6 +63,8 @@ impl Totals {
     }
 }
 
+/// Returns the calls that an operation on the whole run affects. It omits a call that another of them has consumed,
+/// such as the hold before a capture, so that the money counts once.
 async fn whole_run(
     client: &OperatorClient,
     operation: &BatchOperation,

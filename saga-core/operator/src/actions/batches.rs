@@ -263,7 +263,8 @@ impl Operator {
         self.batch(batch).await?.ok_or_else(missing)
     }
 
-    /// Restarts the marked runs as they fail. The records do not name the batch, which has one record for each run.
+    /// Restarts each run whose step the batch has marked as not applied, once that run has ended as refused. The audit
+    /// record of a restart does not name the batch, because a batch has only one record for each run.
     async fn restart_marked(&self, batch: &BatchRow, pause: Duration) -> Result<(), ClientError> {
         let (id, mut progressed, mut polled) = (batch.frozen.batch, Instant::now(), None);
         let mut marked = self.unrestricted().handled_runs(id).await?;
@@ -340,6 +341,7 @@ impl Operator {
     }
 }
 
+/// Returns whether the review allows this action, and has no decision waiting to be carried out.
 pub(super) fn offers(review: &ReviewRow, action: Action) -> bool {
     review.requested.is_none() && review.actions.contains(&action)
 }

@@ -2,6 +2,8 @@
 //!
 //! A discrepancy gets one review, however often it is found. After that review is settled, only the report of a new
 //! event opens another. An example is a debit that bounces, is collected again, and bounces a second time.
+//!
+//! An *orphan* is an open child of an abandoned run. A pause of its family does not reach it by itself.
 
 use super::execution::{ActionResult, Execution, Stop};
 use super::orphans::with_orphans;
@@ -18,7 +20,7 @@ use saga_store::audit::AuditRecord;
 use saga_store::{ReviewFilter, ReviewRow, rules};
 use std::collections::BTreeSet;
 
-/// How often such a review is tried while concurrent reports take its number.
+/// The maximum number of tries to open a review about an unknown call, if concurrent reports keep taking its number.
 const MAX_TRIES: u32 = 5;
 
 struct Finding {
@@ -63,6 +65,8 @@ impl Operator {
         message.reference = Some(report.evidence.clone()).filter(|evidence| !evidence.is_empty());
         let finding = Finding { call: report.call, kind, message, pauses: kind == Discrepancy::OnlyHere };
         let evidence = &finding.message.reference;
+        // A report is about a new event if its evidence is not known yet, and the event follows the latest settlement.
+        // If the times do not tell, new evidence alone is enough.
         let is_new_event = |earlier: &[&ReviewRow]| {
             let is_known = evidence.is_some() && earlier.iter().any(|review| review.last.reference == *evidence);
             let settled = earlier.iter().filter_map(|review| Some(review.settled.as_ref()?.2)).max();
@@ -151,6 +155,7 @@ impl Operator {
             true => self.pause_for_missing_effect(run, *call, number, &record, &mut orphans).await,
             false => Ok(()),
         };
+        // The review exists already, so only add notes about the orphans that it does not name.
         if let Some(review) = current {
             self.note_orphans((run.id, number), &review.last.message, &orphans).await?;
             paused?;

@@ -2,6 +2,9 @@
 //!
 //! A person who marks, cancels or annotates a run may have done its work in another way, which no journal shows. Nobody
 //! reads each run of a batch, so a batch must not repeat that work unnoticed.
+//!
+//! A *mark* is a decision that states a step's outcome, such as `mark_applied`. An *individual* decision is one that
+//! was made outside a batch.
 
 use super::legacy::{RESTART, RestartLink};
 use crate::client::if_readable;
@@ -115,7 +118,8 @@ impl OperatorClient {
             let settles = Action::named(&record.action).is_some_and(|action| action != Action::Escalate);
             record.batch.is_none() && (settles || record.action == "approve")
         };
-        // Each run of the family, and whether its restart would compete with this run.
+        // Each run of the family, with whether a restart of it would do the same work as this run. That is the case for
+        // this run and its ancestors, unless they have begun to unwind.
         let mut family = vec![(id, run.is_none_or(|run| run.cause.is_none()))];
         if let Some(run) = run {
             let (ancestors, descendants) = (self.ancestors(run).await?, self.descendants(run, affected).await?);
@@ -160,7 +164,8 @@ impl OperatorClient {
                     "an operator may have settled {target} by hand ({action}): if the work is still due, {advice}"
                 )));
             }
-            // People still know the work by the key of its first run.
+            // After a restart, a person may still look up the old run by its key and leave a note there. So also check
+            // each run that this one replaces, for a note since its restart.
             let mut records = interventions.records;
             while let Some((earlier, _)) = RestartLink::predecessor(&records) {
                 records = whole.records_of(earlier).await?;

@@ -131,13 +131,15 @@ impl Operator {
                 }
                 _ => None,
             };
+            // Find the call that the key names.
             let known = folded.as_ref().zip(target).and_then(|(run, (_, call))| {
                 let call = run.call_number(call)?;
                 Some((run, call, run.step(call)?))
             });
             let Some((run, call, state)) = known.filter(|(.., state)| state.step == step && state.child.is_none())
             else {
-                // A key without a name may be that of the step which the run has at this call.
+                // The journal does not have this step at that call. A short or UUID key contains no step name, so if
+                // another step is there, the key may simply be that step's, and does not show a lost call.
                 let is_unsent = known.is_none() || resolved.is_some_and(|key| key.step.is_some());
                 if let Some(run) = folded.as_ref().filter(|_| applied.is_some() && is_unsent) {
                     return match self.check_reporter(run).await? {
@@ -153,6 +155,7 @@ impl Operator {
             if let Err(refusal) = self.check_reporter(run).await? {
                 return self.refuse_report(record, refusal).await;
             }
+            // Compare the report with the journal. If it has the same output, use the stored form of that output.
             let is_reported = |known: &&Payload| {
                 applied.as_ref().is_some_and(|[output]| Reread::is_same(output, known, |value| reader.0(value, &[])))
             };
@@ -188,6 +191,7 @@ impl Operator {
                 }
                 _ => {}
             }
+            // The report may change the step's state, so pass it to the run's worker.
             let post = self.report_item(run, report, &record)?;
             match self.write(Change::Post(post), record.clone()).await? {
                 Err(error) => refused = error.to_string(),

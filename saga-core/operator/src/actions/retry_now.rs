@@ -27,6 +27,7 @@ impl Operator {
             let request = |part: &[Backoff]| (member, Directive::RetryNow { by: self.id(), backoffs: part.to_vec() });
             requests.extend(backoffs.chunks(MAX_BACKOFFS).map(request));
         }
+        // The first request, if it is for the run itself, is written with the audit record. The others follow it.
         let mut requests = requests.into_iter().peekable();
         let change = match requests.next_if(|(member, _)| *member == run) {
             Some((_, own)) => Change::Post(self.directive_post(run, &own, &execution.record)?),

@@ -53,6 +53,7 @@ impl Operator {
         if action == Action::MarkUndone && Violation::of(&row.review.last) == Some(Violation::Duplicate) {
             execution.record.detail += &format!("; releases the holder's claim ({})", row.review.last.message);
         }
+        // The checks have passed. Store a proposal if two people are needed, and otherwise submit the decision.
         if execution.details.proposes {
             return self.propose_decision(execution, &row, decision).await;
         }
@@ -321,6 +322,7 @@ impl Operator {
         }))
     }
 
+    /// Returns the refusal for a run whose journal has grown since the operator looked at it.
     async fn moved_on(&self, run: RunId) -> Result<Refusal, ClientError> {
         let row = self.client.store.run(run).await?;
         let state =

@@ -38,6 +38,7 @@ impl Operator {
         let mut pending = Vec::from_iter(runs.iter().filter(is_parent).map(|run| (run.run, run.run)));
         let mut parents = self.rows_by_id(pending.iter().map(|(run, _)| *run).collect()).await?;
         let mut errors = BTreeMap::new();
+        // Each round descends one generation. A listed run drops out as soon as an error is found for it.
         for _ in 0..MAX_DEPTH {
             let mut children: HashMap<RunId, Vec<RunId>> = HashMap::new();
             for rows in parents.chunks(codec::LOAD_BATCH) {

@@ -1,4 +1,6 @@
 //! Decides which values of a run a reader sees although its saga redacts something, and masks the secrets in them.
+//!
+//! A *secret* is a string or a number in a redacted value. The *starter* is the caller whose API key started the run.
 
 use super::history::readable;
 use crate::client::if_readable;
@@ -95,6 +97,7 @@ impl Operator {
         Ok(if_readable(self.despite_redaction(run).await)?.flatten().unwrap_or_default())
     }
 
+    /// Collects the secrets of a run whose saga redacts something. Returns `None` if nothing may be revealed.
     async fn despite_redaction(&self, run: RunId) -> Result<Option<Disclosure>, ClientError> {
         let (whole, caller) = (self.client.unrestricted(), &self.principal.actor);
         let mut revealed = whole.values_of(run).await?.revealed;
@@ -131,6 +134,7 @@ impl Operator {
 
 #[derive(Default)]
 struct Secrets {
+    /// The strings and numbers that are known to be secret.
     texts: BTreeSet<String>,
     /// Whether a step has returned a secret.
     has_output: bool,

@@ -124,7 +124,8 @@ pub(crate) fn readable(payload: &Payload) -> String {
 
 pub(crate) fn history(page: &[StoredEntry], encoding: &Encoding, filter: PayloadFilter<'_>) -> Vec<HistoryEntry> {
     let describe = |((index, stored), decoded): ((usize, &StoredEntry), Result<Entry, _>)| {
-        // An amount can come between an intent and its `step_queued`.
+        // A step that is queued was not sent when it was called. Its `step_queued` is one of the next two entries,
+        // because an amount can come in between.
         let is_queued =
             || page[index..].iter().take(3).any(|next| next.kind == "step_queued" && next.call == stored.call);
         let (words, payload) = match decoded {
@@ -175,6 +176,7 @@ pub(crate) fn attempts(page: &[StoredEntry], encoding: &Encoding) -> BTreeMap<Ca
                     failed.again = Some(at);
                 }
             }
+            // `StepIntended` was taken for the first attempt, but a queued step has not been sent yet.
             Entry::StepQueued { .. } => attempts.clear(),
             Entry::AttemptStarted { phase, attempt, .. } => attempts.push(started(phase, attempt)),
             Entry::AttemptFailed { report, again_in, .. } => {

@@ -33,6 +33,7 @@ fn to_json(shape: &JsonShape, text: &str) -> Option<String> {
     form.fill(|path| (path == field.path).then(|| text.to_owned())).ok()
 }
 
+/// Returns the one field that must be filled in, looking through nested groups, or `None` unless there is exactly one.
 fn only_value(field: &Field) -> Option<&Field> {
     match &field.kind {
         FieldKind::Nothing => None,

@@ -48,6 +48,8 @@ impl Operator {
                 query.labels.push(condition);
                 found.extend(store.query_runs(query, Page::first(MAX_RESULTS)).await?);
             }
+            // The remaining searches scan rows, so limit them to the recent runs, and to older open runs if few are
+            // open.
             let beyond_limit = store.list(RunFilter::default(), Page { skip: SCAN_LIMIT, limit: 1 }).await?;
             since = beyond_limit.last().map(|row| row.created);
             let mut parts = vec![RunFilter { created_from: since, ..RunFilter::default() }];
