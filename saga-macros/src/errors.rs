@@ -1,4 +1,6 @@
 //! Collects the errors and warnings of one item, so that all of them are reported together.
+//!
+//! A *flow warning* depends on the library's analysis of the graph, which the generated constant `__ORDER` holds.
 
 use crate::constant::Condition;
 use crate::lint::{Lint, Warning};

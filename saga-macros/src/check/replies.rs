@@ -179,6 +179,7 @@ struct Paths<'a> {
 }
 
 impl Paths<'_> {
+    /// Returns whether every path through the statements uses the reply.
     fn statements(&mut self, statements: &[Stmt]) -> bool {
         statements.iter().any(|statement| match statement {
             Stmt::Local(local) => local.init.as_ref().is_some_and(|init| {
@@ -201,6 +202,7 @@ impl Paths<'_> {
             Expr::Path(path) => path.path.is_ident(self.reply),
             Expr::Reference(borrowed) if matches!(&*borrowed.expr, Expr::Path(_)) => false,
             Expr::Block(block) if block.label.is_none() => self.statements(&block.block.stmts),
+            // `&` does not short-circuit, so the exits of both branches are reported.
             Expr::If(choice) => {
                 self.expr(&choice.cond)
                     || self.statements(&choice.then_branch.stmts)

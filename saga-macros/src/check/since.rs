@@ -1,4 +1,7 @@
 //! Checks of `since`: its version must be in range, and the condition must be false for at least some runs.
+//!
+//! `since(cx, 3).await` is true for a run that started under version 3 or later. `__EARLIER` is the generated constant
+//! that describes the version in `continues = ..`.
 
 use crate::constant::{Condition, Number};
 use crate::errors::Errors;
@@ -30,6 +33,7 @@ pub(super) fn check(saga: &SagaModel, errors: &mut Errors) {
             quote!(#saga::SINCE.removes_in(#saga::DEFINITION.version) && #saga::DEFINITION.appends_to(__EARLIER.0));
         errors.warn_of_flow(earlier.span(), &is_moved, &warning);
     }
+    // A `since` is stale if the call is new, but its number is so low that it is also true for old runs.
     let is_stale = |applies: &TokenStream, calls: TokenStream| quote!(#applies && #calls.has_a_stale_one(&<#name as #krate::SagaType>::SINCE, &__EARLIER.3, __EARLIER.0.version));
     for &(since, at) in &saga.graph.since {
         let is_in_range = version.is_below(&Number::Now(since.into())).negated().and(&Condition::Now(since >= 2));
@@ -39,6 +43,7 @@ pub(super) fn check(saga: &SagaModel, errors: &mut Errors) {
             errors.warn_of_flow(at, &is_stale(&is_older, own), &messages::stale_since(&shown));
         }
     }
+    // The lowest `since` is 2, so a part can have a stale one only from the saga's third version on.
     let Some(is_third) = is_older(2).possible() else { return };
     for part in saga.parts() {
         let calls = quote!(<#part as #krate::__private::Part>::SINCE);

@@ -106,6 +106,7 @@ fn reversibility(step: &StepModel, errors: &mut Errors) {
     let settings = &step.settings;
     const CLASSES: [&str; 4] = ["compensable", "irreversible", "no_undo", "read_only"];
     let declared: Vec<_> = CLASSES.into_iter().filter_map(|name| settings.get(name)).collect();
+    // A class that was written but could not be parsed has its own error, so do not also report it as missing.
     let unread = CLASSES.into_iter().chain(["verifiable", "undo", "check"]).any(|name| settings.mentioned(name));
     match declared.as_slice() {
         [] if !settings.has("verifiable") && !unread => {
@@ -169,6 +170,7 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         reject(settings, "checkpoint", messages::TRANSACTIONAL_LONG, errors);
         return;
     }
+    // As in `reversibility`, a property that could not be parsed does not count as missing.
     let unread = ["idempotent", "not_idempotent", "transactional"].map(|name| settings.mentioned(name));
     match (settings.get("idempotent"), settings.get("not_idempotent")) {
         (None, None) if !unread.contains(&true) => {

@@ -49,6 +49,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     }
     errors.allow("failure", &allows);
     let mut unanswered = None;
+    // Adds the match arms of one variant, or of the struct, to the lists above. Each list becomes one method.
     let mut add_variant = |path: TokenStream, at: &dyn ToTokens, attributes: &[Attribute], fields: &Fields| {
         let declared = declared(attributes, fields, at, errors);
         if let Some(at) = declared.unanswered
@@ -118,6 +119,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
             return quote!();
         }
     }
+    // Build the methods from the arms.
     let class = match classes.is_empty() {
         true => quote!(match *self {}),
         false => quote!(match self { #(#classes)* }),

@@ -1,5 +1,8 @@
 //! Expands `continues = ..`, and the signature that every saga exposes to later versions. The library compares the
 //! graphs.
+//!
+//! The generated tuple `__EARLIER` describes the earlier version. It holds, in this order, its definition, its
+//! signature, a function that lists versions, and its calls of `since`.
 
 use crate::messages;
 use crate::model::{SagaModel, krate_span};
@@ -29,6 +32,7 @@ pub(super) fn items(saga: &SagaModel, output: &Type) -> TokenStream {
 /// The user's path occurs only once and the assertion stops at its first failure, so one mistake causes one error.
 pub(super) fn assertion(saga: &SagaModel, output: &Type, sound: bool) -> Option<TokenStream> {
     let (old, new) = (saga.settings.path("continues")?, &saga.item.signature.ident);
+    // A signature has one line per input and one for the output, so a text search compares each of them.
     let has = |at: Span, part: String, message: &str| {
         let krate = krate_span(&saga.krate, at);
         quote_spanned!(at=> #krate::definition::Definition::signature_has(__EARLIER.1, #part, #message);)

@@ -23,6 +23,7 @@ fn elements(saga: &SagaModel, graph: &Graph, steps: &mut Vec<Path>) -> String {
             notes.extend(graph.is_request(site).then(|| format!("Request({from})")));
         }
     }
+    // A race that is not a `first!` is an `all!` with `fail fast`. Its `Race` node directly precedes the fork.
     let forks = graph.forks.iter().filter(|fork| !fork.is_first).map(|fork| fork.nodes.start - 1);
     let failing_fast = forks.filter(|fork| matches!(graph.nodes[fork - 1].kind, Kind::Race));
     notes.extend(failing_fast.map(|fork| format!("FailsFast({fork})")));

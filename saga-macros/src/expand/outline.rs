@@ -40,9 +40,12 @@ fn of_literals(saga: &SagaModel, graph: &Graph) -> String {
     let deadline = literal("deadline").map(|micros| micros.to_string()).unwrap_or_default();
     let owner = saga.settings.text("owner").map(syn::LitStr::value).unwrap_or_default();
     let steps = steps(if graph.is_incomplete { graph } else { &saga.graph });
+    // One character per step: `!` if the body completes right after it.
     let last: String = steps.iter().map(|step| if comes_last(graph, *step) { '!' } else { '.' }).collect();
     let (mut states, mut transitions) = (String::new(), String::new());
     let (mut texts, mut labels) = (Vec::new(), Vec::new());
+    // A node is written to `states` as a code for its kind, followed by its number of edges. An edge is written to
+    // `transitions` as its target and its condition, followed by `'` if it has an entry in `labels`.
     for node in &graph.nodes {
         match &node.kind {
             Kind::Start => states.push('^'),

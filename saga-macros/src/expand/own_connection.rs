@@ -1,4 +1,7 @@
 //! Expands the functions of a `transactional(own_connection)` step, each of which first locks the step's barrier row.
+//!
+//! The *barrier row* is the record of the call in the step's own database. `made` is the step's output, and `forms`
+//! describes how each input is passed (see `inputs::form`).
 
 use super::inputs;
 use super::step_calls::{completed, spanned_call, variables};

@@ -1,5 +1,8 @@
 //! Expands `#[saga]`. The result has a marker type, the function that users call, the graph as a constant, and the
 //! user's body. It also has an assertion at each call or exit that may break a rule about the order of steps.
+//!
+//! Generated code names the awaited path at index `n` by its *alias* `__sn`, such as `__s0`. A saga is *sound* if the
+//! macro has found no error in it.
 
 use super::{continues, hooks, inputs, notes, outline, text};
 use crate::errors::Errors;
@@ -51,6 +54,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let name = &item.signature.ident;
     let everywhere = &item.attributes.everywhere;
     let fallback = fallback(saga);
+    // The items of `impl SagaType`.
     let (hooks, labels) = (hooks::constants(saga), hooks::label_functions(saga));
     let parts = (!graph.parts().is_empty()).then(|| {
         let signals = signals_of_parts(krate, graph);
@@ -78,6 +82,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let next_turn = (graph.is_endless() && is_deprecated)
         .then(|| caller(saga, forms, &[syn::parse_quote!(#[allow(unreachable_pub)])]));
     let begin = quote_spanned!(span=> #begun::__private::generated::#begin(__saga, __inputs, #inner, #forms));
+    // The assertions and warnings that rustc evaluates, and the constant `__ORDER` that they read.
     let (checked, since) = (saga.checked(), notes::since(saga));
     let warnings = sound.then(|| errors.flow_warnings()).filter(|warnings| !warnings.is_empty());
     let is_always_walked = is_always_walked(saga) || warnings.is_some_and(|it| crate::syntax::mentions(it, "__ORDER"));

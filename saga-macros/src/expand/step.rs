@@ -1,4 +1,7 @@
 //! Expands `#[step]` to a marker type, its `Step` impl, and the function that sagas call.
+//!
+//! In this file, `made` is the step's output as an undo receives it, and `forms` describes how each input is passed
+//! (see `inputs::form`).
 
 use super::step_calls::{completed, spanned_call, variables};
 use super::text::option;
@@ -118,6 +121,7 @@ fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     let needs_output = needs_output(&step.settings) && (step.transaction.is_some() || !takes_made(path));
     let made = if needs_output { "undo_made" } else { "undo" };
     let method = |name: &str| inputs::numbered(name, &step.inputs, path.span());
+    // The type arguments of `complete_undo` have one `_` for the context, the transaction if any, and each input.
     let head = if step.transaction.is_some() { "(_, _)" } else { "(_,)" };
     let unused = if needs_output { "&Self::Output" } else { "::core::option::Option<&Self::Output>" };
     let undo = completed(
@@ -247,6 +251,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
     let (single, several): (Vec<_>, Vec<_>) = step.requires().into_iter().partition(|steps| steps.len() == 1);
     let required: TokenStream = single.into_iter().flatten().map(step_name).collect();
     let alternatives = several.iter().map(|steps| steps.iter().map(step_name).collect::<TokenStream>());
+    // The properties that are set as fields of `StepContract`.
     let fields = [
         settings.inside("verifiable").map(|verifiable| verification(verifiable, contract)),
         settings.has("unknown").then(|| quote!(unknown: #contract::OnUnknown::Review,)),
@@ -261,6 +266,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         settings.has("approval").then(|| quote!(two_people: true,)),
     ];
     let fields: TokenStream = fields.into_iter().flatten().collect();
+    // The properties that are set through its methods.
     let windows = windows(settings);
     let set_windows = windows.iter().any(Option::is_some).then(|| {
         let [remembered, until] = windows.map(option);
@@ -289,6 +295,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         (!consumed.is_empty()).then(|| quote!(.with_consumed(&[#(<#consumed as #krate::Step>::OUTLINE),*]))),
         wrapper::wrapped(step).map(|wrapped| quote!(.inheriting(&#wrapped::CONTRACT))),
     ];
+    // Apply both to the contract that `OUTLINE` encodes.
     let defaults = quote!(#contract::StepContract::read(<Self as #krate::Step>::OUTLINE) #(#setters)*);
     let value = match fields.is_empty() {
         true => setters.iter().any(Option::is_some).then_some(defaults)?,
@@ -341,6 +348,7 @@ pub(super) fn outline(step: &StepModel) -> String {
     let settings = &step.settings;
     let classes = [reversibility(step), idempotency(step)];
     let [_, until] = windows(settings);
+    // One flag: `!` if the step may have requirements or is provisional, `u` if its undo expires, and otherwise `-`.
     let requires = match until {
         _ if !step.requires().is_empty() || settings.has("provisional") => '!',
         // The flags of a wrapper are placeholders, so no check may rely on them.

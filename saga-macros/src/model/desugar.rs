@@ -59,6 +59,7 @@ impl VisitMut for Desugarer<'_> {
     }
 
     fn visit_expr_mut(&mut self, expr: &mut Expr) {
+        // A compound that is followed by `?` has its error propagated, so visit only its children and do not record it.
         if let Expr::Try(attempt) = expr {
             return visit_mut::visit_expr_mut(self, &mut attempt.expr);
         }

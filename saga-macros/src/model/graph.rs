@@ -1,4 +1,7 @@
 //! The control-flow graph of a body, and the unconnected edges that the `walk` module holds while it builds the graph.
+//!
+//! *Evidence* is the `Done<S>` that a completed step returns. The *side* of a value is `true` for `Ok`, `Some` and
+//! `true`, and `false` for `Err`, `None` and `false`.
 
 use crate::syntax::{ends_in, place_of};
 use proc_macro2::{Span, TokenStream};
@@ -47,6 +50,7 @@ pub(crate) struct Compound {
 
 /// The branches of one macro.
 pub(crate) struct Fork {
+    /// The nodes after the `Kind::Fork` node, which is therefore at `nodes.start - 1`.
     pub(crate) nodes: Range<usize>,
     pub(crate) is_per_item: bool,
     pub(crate) is_first: bool,
@@ -66,8 +70,10 @@ impl Settle {
     }
 }
 
+/// The calls that a piece of evidence comes from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Source {
+    /// The call at this node.
     Node(usize),
     /// The calls whose evidence the part at this node returns in the named field.
     Field(usize, String),
@@ -164,6 +170,7 @@ pub(crate) enum Returned {
     Either,
 }
 
+/// The result of a node on which an edge is taken: any, `Ok` (`Done`) or `Err` (`Refused`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum On {
     Any,
@@ -392,6 +399,7 @@ impl Graph {
 /// Formats tokens as the label of an edge or a branch node.
 pub(crate) fn label(tokens: impl quote::ToTokens) -> String {
     let mut text = tokens.to_token_stream().to_string();
+    // Remove the spaces that printing puts between tokens. `\u{1}` stands in for `&& ` while `& ` loses its space.
     for (from, to) in [
         (" :: ", "::"),
         (" (", "("),

@@ -53,6 +53,7 @@ impl InlineErrors {
         any
     }
 
+    /// Removes and returns the error of an expression, which may be recorded for the call or macro inside the `Expr`.
     fn take(&mut self, expression: &Expr) -> Option<InlineError> {
         let mut addresses = vec![ptr::from_ref(expression).addr()];
         match expression {

@@ -39,6 +39,7 @@ impl Visit<'_> for Awaits {
 
 #[derive(Default)]
 struct Finder {
+    /// The number of enclosing loops inside the searched code. An unlabelled jump within one of them does not count.
     loops: usize,
     found: bool,
 }

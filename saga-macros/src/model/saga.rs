@@ -220,6 +220,7 @@ impl SagaModel {
             is_part: self.is_part,
         };
         let walked = Walk::body(context, &body, errors);
+        // Report the walk's findings.
         let steps = walked.graph.paths.iter().filter(|path| !parts.contains(path)).filter_map(Path::get_ident);
         for name in crate::source::plain_functions(&self.item, steps) {
             errors.warn(name.span(), messages::plain_function(name));
@@ -227,6 +228,7 @@ impl SagaModel {
         if walked.inline_errors.insert_into(&mut body, errors) || was_hoisted {
             self.item.body = body.to_token_stream();
         }
+        // Rewrite a copy of the body for the compiler. The checks get the body without these rewrites.
         let unnamed_undos = walked.precise.as_ref().unwrap_or(&walked.graph).unnamed_undos(&parts);
         if walked.needs_desugaring || !unnamed_undos.is_empty() {
             let records_failures = !errors.is_allowed(Lint::HalfDone);

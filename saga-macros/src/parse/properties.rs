@@ -249,6 +249,7 @@ pub(crate) fn read(place: Place, tokens: TokenStream, errors: &mut Errors) -> Se
             },
             Err(error) => {
                 errors.push(error);
+                // A misspelled `versoin = 1` also marks `version`, so that it is not reported as missing too.
                 settings.invalid.extend(table::meant(place, &name).map(str::to_owned));
                 settings.invalid.push(name);
             }
@@ -354,6 +355,7 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
             if words.iter().all(|word| given != word) {
                 return Err(syn::Error::new(given.span(), messages::wrong_form(property)));
             }
+            // A property with only one possible word, such as `unknown = review`, needs no value.
             if words.len() > 1 { Value::Path(given.into()) } else { Value::Nothing }
         }
         Takes::Duration

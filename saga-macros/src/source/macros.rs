@@ -90,6 +90,7 @@ impl Definitions<'_> {
         self.0.iter().filter(move |(known, _)| name == known).map(|(_, text)| text.parse().ok().map(without_closures))
     }
 
+    /// Returns whether the macro is known to neither await nor jump.
     fn is_value(&self, name: &Ident, depth: usize) -> bool {
         let mut definitions = self.of(name).peekable();
         if definitions.peek().is_none() {
@@ -101,6 +102,7 @@ impl Definitions<'_> {
     fn may_jump(&self, tokens: TokenStream, depth: usize) -> bool {
         use TokenTree::{Group, Ident, Punct};
         let trees: Vec<_> = tokens.into_iter().collect();
+        // Match on each prefix, so that a pattern sees a token together with those before it.
         (1..=trees.len()).any(|end| match &trees[..end] {
             [.., Ident(name), Punct(bang), Group(_)]
                 if bang.as_char() == '!'

@@ -81,6 +81,7 @@ pub(crate) fn is_in_an_impl(function: &Ident) -> bool {
 
 /// Guesses by indentation which functions of `impl` blocks have one of our attributes.
 fn functions_after_impl(text: &str) -> Vec<String> {
+    // A block runs from an `impl` at the start of a line to the first `}` with the same indentation.
     let block = |(start, _): (usize, &str)| {
         let indentation = text[..start].rsplit('\n').next().filter(|before| before.trim().is_empty())?;
         Some(text[start..].split_once(&format!("\n{indentation}}}"))?.0)

@@ -13,6 +13,7 @@ use syn::spanned::Spanned;
 #[derive(Clone, Copy)]
 pub(super) struct Callees<'a> {
     pub(super) krate: &'a Path,
+    /// The paths in the body's `parts(..)`.
     pub(super) parts: &'a [Path],
     /// All awaited paths.
     pub(super) paths: &'a [Path],
@@ -29,7 +30,10 @@ impl Callees<'_> {
         let (krate, callee) = (self.krate, &without_arguments(callee));
         match self.is_part(callee) {
             true => quote!(<#callee as #krate::__private::Part>::#of_part),
-            // This may be the built-in call without its type, which an assertion reports.
+            // `publish_state(cx, ..)` may be a user's step, or the built-in call with its `::<T>` forgotten. The
+            // built-in is no `Step`, so naming its `CONTRACT` would add a second error to the one that an assertion
+            // reports. Both have a `NODE`, so read the contract from that. For the built-in, `false as _` gives `false`
+            // or 0, whichever type `of_step` has.
             false if ends_in(callee, &["publish_state"]) => quote!((match <#callee as #krate::__private::Site>::NODE {
                 #krate::definition::NodeKind::Step(&contract) => #of_step,
                 _ => false as _,
@@ -42,6 +46,7 @@ impl Callees<'_> {
         self.either(callee, quote!(SUMMARY.can_fail), quote!(!contract.retriable))
     }
 
+    /// `step` must not be a part, for which the expression would be incomplete.
     pub(super) fn is_retriable_step(self, step: &Path) -> TokenStream {
         self.either(step, TokenStream::new(), quote!(contract.retriable))
     }

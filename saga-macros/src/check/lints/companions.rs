@@ -1,5 +1,8 @@
 //! Lints for the companions of a step: its undo and its check. They apply only to functions in the same file as the
 //! step.
+//!
+//! A key's *form* is its `KeyForm`. A companion finds the step's effect by `effect_key`, so it must ask for the form
+//! that the step has sent.
 
 use super::key_flow::{Form, Origin, Sent};
 use super::key_usage::{self, Key};
@@ -68,6 +71,7 @@ impl Companion {
         Some(Companion { function, line, context, takes_step_cx, sent, text })
     }
 
+    /// Returns the first warning that applies to this companion. `body` and `sent` are those of the step.
     fn first_warning(
         &self,
         step: &StepModel,
@@ -79,6 +83,7 @@ impl Companion {
         let text = &self.text;
         let uses =
             |method: &str| ["()", "_in("].iter().any(|end| text.contains(&format!("{}.{method}{end}", self.context)));
+        // First, the mistakes in the companion's calls and in its use of the transaction.
         let (in_step, here) = (Calls::of(body), Calls::of(&self.function.block));
         if let Some(unawaited) = here.unawaited(&self.context, &in_step.awaited) {
             return Some(messages::never_runs(&unawaited.name));
@@ -98,6 +103,7 @@ impl Companion {
         if !is_undo && only_awaits(body) && here.repeats(&in_step) {
             return Some(messages::CHECK_THAT_SENDS);
         }
+        // Then the mistakes in the key that it sends.
         if is_undo && self.sends_the_key_of_the_step(text) {
             let own = if self.takes_step_cx { "key" } else { "undo_key" };
             let call = if text.contains(".effect_key_in(") { format!("{own}_in(..)") } else { format!("{own}()") };
@@ -110,6 +116,7 @@ impl Companion {
         if matches!(forms, Forms::Differ) {
             return Some(messages::KEY_FORMS_DIFFER);
         }
+        // The remaining warnings apply only if nothing but the key can identify the effect.
         if has_other_id {
             return None;
         }

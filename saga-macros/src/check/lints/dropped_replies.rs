@@ -77,8 +77,10 @@ impl Finder<'_> {
         value
     }
 
+    /// Checks an expression, and returns where its value holds a reply, if it holds one.
     fn value(&mut self, expr: &Expr) -> Option<Carrier> {
         match expr {
+            // A wait for a request returns `(message, reply)`.
             Expr::Await(_) if gives_a_request(expr) => Some(Carrier::Tuple(vec![None, Some(Carrier::Reply)])),
             Expr::Await(wait) if let Expr::Macro(call) = &*wait.base => self.branches(&call.mac),
             Expr::Try(try_expr) => self.value(&try_expr.expr),
@@ -165,6 +167,7 @@ impl Finder<'_> {
     }
 
     fn match_arms(&mut self, choice: &syn::ExprMatch) -> Option<Carrier> {
+        // `left` is the matched value's reply, as far as no earlier arm has taken it.
         let (mut left, mut value) = (self.value(&choice.expr), None);
         for arm in &choice.arms {
             // The `_` of a two-armed `match` is the `else` of an `if let`, and gets the same verdict.

@@ -2,6 +2,9 @@
 //! the definition, with parts inlined. A warning's condition calls `const fn`s on `__ORDER`, and rustc evaluates it.
 //!
 //! Each condition adds to the user's compile time, so this module emits one only where it may be true.
+//!
+//! A *compound* is a call of a part, `join!`, `all!` or `first!`, which can fail and leave effects behind. A *site* is
+//! an awaited call.
 
 use super::related::{self, only_place};
 use crate::errors::Errors;
@@ -35,6 +38,7 @@ pub(super) fn check(saga: &SagaModel, handle: &Ident, checks_replies: bool, erro
 
 fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit<'_>) {
     let graph = saga.checked();
+    // A compound whose error the body handles may have left some of its effects behind.
     for compound in graph.compounds.iter().filter(|compound| !compound.is_propagated) {
         let (node, repeats) = (compound.node, compound.repeats);
         let is_half_done = quote!(__ORDER.is_half_done(#node, #repeats));
@@ -72,6 +76,7 @@ fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit
     let answers = graph.sites().any(|(_, site)| graph.is_call_of(site, "answer_request"));
     let may_undo = |site: &Site| site.is_part || graph.is_call_of(site, "undo");
     let is_endless = graph.is_endless();
+    // The remaining warnings are about single nodes.
     for (index, node) in graph.nodes.iter().enumerate() {
         let site = match &node.kind {
             Kind::Site(site) => site,
@@ -118,6 +123,7 @@ fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit
         if !saga.is_part && checks_replies && (site.is_part || graph.is_request(site) && !answers) {
             emit(&node.at, quote!(never_answers(#index)), &messages::NEVER_ANSWERED);
         }
+        // The rest applies only to calls that may wait for a signal.
         if !may_wait(site) {
             continue;
         }

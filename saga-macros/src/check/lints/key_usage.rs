@@ -87,6 +87,7 @@ pub(in crate::check) fn analyse(body: &TokenStream, context: &Ident) -> Key {
         }
         if finder.holders.len() == known {
             let returns_key = tail_expr(&body).is_some_and(|last| finder.holds(last));
+            // A body that only returns its key is a stub, which has no request to put the key in.
             if returns_key && !has_another_effect && !calls_something(&body) {
                 return Key::Sent;
             }
@@ -414,6 +415,7 @@ impl Visit<'_> for Finder {
 
     fn visit_expr_method_call(&mut self, call: &ExprMethodCall) {
         let is_any_of = |names: &[&str]| is_one_of(&call.method, names);
+        // Whether the method is called on a value that holds the key, as in `key.len()`.
         let receives = !self.is_context(&call.receiver) && self.holds(&call.receiver);
         if receives && call.method == "len" {
             self.discarded = Some(call.method.span());
@@ -426,6 +428,7 @@ impl Visit<'_> for Finder {
         {
             self.problem.get_or_insert(Key::VariesByAttempt(parts.span()));
         }
+        // `RandomState::new().hash_one(key)` has a random seed, so the hash differs between attempts.
         if passes_key && mentions(&call.receiver, "RandomState") {
             self.problem.get_or_insert(Key::VariesByAttempt(call.method.span()));
         }

@@ -36,6 +36,7 @@ pub(super) fn call_after_signal(graph: &Graph, node: usize) -> Option<Span> {
 
 /// Returns the only call whose refusal the `undo_on_error!` block at `block` may ignore.
 pub(super) fn ignored_refusal(graph: &Graph, block: usize) -> Option<Span> {
+    // Blocks can nest, so count them to find the `BlockFailed` node that belongs to this one.
     let mut depth = 0;
     let failed = (block..graph.nodes.len()).find(|node| {
         match graph.nodes[*node].kind {

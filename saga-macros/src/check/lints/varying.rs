@@ -26,6 +26,7 @@ const VARYING_CALLS: &[&str] = &[
 
 const UUID_CONSTRUCTORS: &[&str] = &["new_v4", "now_v7"];
 
+/// The names of the variables that hold a varying value.
 #[derive(Debug, Default)]
 pub(super) struct Varying(HashSet<String>);
 
@@ -57,6 +58,7 @@ pub(in crate::check) fn varying_name(body: &TokenStream, context: &Ident) -> Opt
 struct Finder {
     attempt: String,
     varying: Varying,
+    /// The variables that hold a fresh UUID.
     ids: Varying,
     at: Option<Span>,
 }

@@ -3,6 +3,8 @@
 //! Syntax does not show whether a method takes `&mut self`. So the block gets a copy of itself that never runs, in
 //! which each outer receiver is replaced with a stand-in. rustc infers another type for a stand-in that is borrowed
 //! mutably, and that type selects the warning.
+//!
+//! A *probe* is such a piece of code that never runs, and exists only to make rustc warn.
 
 mod cells;
 mod closures;
@@ -218,8 +220,10 @@ impl Prober<'_> {
         let Some(Ok(mut branches)) = Branches::of(mac, &self.handle.to_string()) else { return self.other_macro(mac) };
         // The losers of `first!` are undone even if it returns `Ok`.
         let (is_race, is_propagated) = (branches.race(mac), is_propagated && !is_first(mac));
+        // Inside a branch, `?` leaves only the branch, so `ends_the_run` is false until it is restored below.
         let (outer, ends_the_run) = (self.variables.len(), std::mem::take(&mut self.ends_the_run));
         let may_be_undone = self.copy.is_none() && (is_race || is_block(mac));
+        // If the macro's error ends the run, no later code can read a changed variable.
         let is_checked = may_be_undone && !(is_propagated && ends_the_run);
         if let Branches::All { item, items, .. } = &branches {
             self.bind_to(item, items);

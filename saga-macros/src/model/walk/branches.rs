@@ -79,12 +79,14 @@ impl Walk<'_> {
         (Outcome { ok: vec![joined], err: [err, other].concat(), other: Frontier::new() }, winner)
     }
 
+    /// Walks the branches of `join!`, `all!` or a per-item `first!`, which start at the node `fork`.
     fn concurrent(&mut self, branches: &Branches, fork: usize) -> (Outcome, Holds) {
         let (mut failed, mut values) = (Frontier::new(), Vec::new());
         let (ok, holds) = match branches {
             Branches::Join(blocks) => {
                 let results = blocks.iter().filter(|block| returned_result(block).is_some()).count();
                 self.needs_precise |= results > 0;
+                // Each branch that returns a step's `Result` doubles the number of combinations of `Ok` and `Err`.
                 let ok = if self.reading == Reading::Precise && results > 0 && 1 << results <= MAX_PATHS {
                     let ended =
                         blocks.iter().map(|block| self.branch_by_side(block, fork, &mut failed, &mut values)).collect();
@@ -100,6 +102,7 @@ impl Walk<'_> {
                 let (runs_at_least_once, list) = (self.is_non_empty(items), self.held(items));
                 self.needs_precise |= runs_at_least_once;
                 let may_be_empty = !runs_at_least_once || self.reading == Reading::Recorded;
+                // With an empty list, control passes from the fork straight to the end of the branch.
                 let none = if may_be_empty { vec![exit(fork)] } else { Frontier::new() };
                 let end = self.scoped(|walk| {
                     for name in bindings::names(item) {
@@ -175,6 +178,8 @@ impl Walk<'_> {
         combinations.into_iter().map(place).collect()
     }
 
+    /// Walks a branch, and returns the exit of its end node, to which the exits in `done` also lead. Adds its failing
+    /// exits to `failed`, and the evidence in its value to `values`.
     fn branch_to_end(
         &mut self,
         block: &Block,

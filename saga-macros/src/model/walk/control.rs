@@ -23,6 +23,7 @@ impl Walk<'_> {
             self.graph.removing.extend(since_number(&not.expr));
         }
         let first_new = self.graph.nodes.len();
+        // Only an `if` whose branches await or jump is visible in the graph.
         let leaves = jumps::in_block(&if_expr.then_branch, 0)
             || if_expr.else_branch.as_ref().is_some_and(|(_, else_branch)| jumps::in_expr(else_branch));
         // The condition's bindings are in scope only in the `then` block.
@@ -114,6 +115,7 @@ impl Walk<'_> {
         }
         let first_new = self.graph.nodes.len();
         let mut value = self.expr(&match_expr.expr, from);
+        // As for an `if`, add a branch node only if an arm awaits or jumps, and the flow is not yet split.
         let leaves = match_expr.arms.iter().any(|arm| jumps::in_expr(&arm.body));
         let direct = value.exits().all(|exit| self.leaves_a_new_call(exit, first_new));
         if leaves && !direct && value.ok.is_empty() && value.err.is_empty() {
@@ -265,6 +267,7 @@ impl Walk<'_> {
     /// Walks a loop that neither awaits nor jumps out. The loop gets no node, but its body is checked for misuse of the
     /// handle.
     fn opaque_loop(&mut self, label: Option<&syn::Label>, body: &syn::Block, from: Frontier) -> Outcome {
+        // The head only marks the scope as a loop. The frontier is empty, so no edge to node 0 is added.
         self.enter_scope(label, Some(0));
         let _ = self.block(body, Vec::new());
         self.exit_scope();

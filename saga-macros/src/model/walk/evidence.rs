@@ -1,5 +1,6 @@
-//! Tracks evidence through variables, tuples, structs, options and lists, to record the edges on which an effect is settled:
-//! undone, consumed or never applied. The library's flow analysis uses this to tell which effects still exist.
+//! Tracks evidence, the `Done<S>` of a completed step, through variables, tuples, structs, options and lists. It
+//! records the edges on which an effect is *settled*: undone, consumed or never applied. The library's flow analysis
+//! uses this to tell which effects still exist.
 //!
 //! A value that cannot be tracked is [`Holds::Nothing`], which settles nothing.
 
@@ -132,6 +133,8 @@ impl Holds {
         }
     }
 
+    /// Rebuilds the value with each `Evidence` replaced by `evidence(sources, is_item)`. If `into_items` is set, the
+    /// results of parts are also marked as list items.
     fn map(&self, evidence: &impl Fn(Vec<Source>, bool) -> Holds, into_items: bool) -> Holds {
         let inside = |inner: &Holds| Box::new(inner.map(evidence, into_items));
         match self {
@@ -221,6 +224,8 @@ impl Holds {
                 None => Vec::new(),
             },
             Holds::Tuple(parts) if parts.len() <= 8 => {
+                // Try every combination of `Ok` and `Err`, with one bit per element and 1 for `Ok`. An element that is
+                // `Ok` in no combination that reaches this arm was never applied.
                 let sides = |bits: usize| (0..parts.len()).map(|part| Some(bits >> part & 1 == 1)).collect::<Vec<_>>();
                 let arrives = |bits: &usize| {
                     pat.is_none_or(|pat| fit(pat, &sides(*bits)).may)
@@ -296,6 +301,7 @@ impl Walk<'_> {
         self.values.push((address(expr), holds));
     }
 
+    /// Derives the evidence in an expression from that in its operands. `first` is the expression's first graph node.
     fn composed(&self, expr: &Expr, first: usize) -> Holds {
         match expr {
             Expr::Path(_) => self.slot(expr).and_then(|slot| self.slots[slot].holds.clone()).unwrap_or_default(),

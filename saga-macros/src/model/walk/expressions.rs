@@ -20,6 +20,7 @@ impl Walk<'_> {
         let mut outcome = Outcome::unknown(from);
         for (index, statement) in statements.iter().enumerate() {
             let before = std::mem::take(&mut outcome).all();
+            // A statement with `#[cfg]` may be compiled out, so these exits also bypass it.
             let skipped = conditional::of_statement(statement).map(|_| before.clone());
             let rest = &statements[index + 1..];
             if self.report_bound_unawaited(statement, rest) {
@@ -27,6 +28,7 @@ impl Walk<'_> {
                 continue;
             }
             self.forget_changed_lists(statement);
+            // After a `let`, the precise reading may walk the rest of the block once for each side of the value.
             let may_split = self.reading == Reading::Precise && skipped.is_none();
             if may_split && let (Some((name, init)), Stmt::Local(local)) = (super::sides::named(statement), statement) {
                 let value = self.expr(init, before);

@@ -17,6 +17,7 @@ impl Walk<'_> {
                 Some(Err(_)) if has_syntax_error(mac) => self.has_syntax_error = true,
                 // `first!` can expand even with one branch. Keep the invocation, so that an editor can infer the types
                 // in that branch.
+                // The three tokens are the handle, a comma and the block.
                 Some(Err(_)) if is_first(mac) && mac.tokens.clone().into_iter().count() == 3 => {
                     self.errors.at(&mac.path, messages::branches(&mac.path, self.handle));
                 }

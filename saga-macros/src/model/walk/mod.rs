@@ -6,6 +6,9 @@
 //! A body may be walked twice, and each walk is called a *reading*. The fingerprint is computed from the first,
 //! *recorded* reading. Its graph must therefore never change, or open runs would no longer match their code. If more
 //! can be inferred about a value, the order rules are checked on a second, [precise](sides) reading.
+//!
+//! The *handle* is the body's `cx: &mut Saga`. *Evidence* is the `Done<S>` that a completed step returns. The *order
+//! rules* restrict the order of steps, as in "nothing may fail after the pivot".
 
 mod branches;
 mod control;
@@ -223,6 +226,7 @@ impl<'a> Walk<'a> {
             draining: None,
             handed_on: if tracks_evidence && has(taken::TAKING) { taken::handed_on(body, context) } else { Vec::new() },
         };
+        // A part can receive evidence and mutable references through its parameters, so start by tracking those.
         for input in typed_inputs(context.signature).filter(|_| context.is_part) {
             if mentions(&input.ty, "mut") {
                 walk.known.mutable_references.extend(bindings::names(&input.pat));

@@ -160,6 +160,7 @@ impl Walk<'_> {
         value: &Outcome,
         rest: &[Stmt],
     ) -> Option<Outcome> {
+        // In a pattern such as `(first, .., last)`, the names after `..` are counted from the end.
         let skipping = parts.elems.iter().position(|part| matches!(part, Pat::Rest(_)));
         let combinations: Vec<(Vec<Option<bool>>, Exit)> = value
             .exits()
@@ -234,6 +235,7 @@ impl Walk<'_> {
                     next.push(([sides.clone(), vec![side]].concat(), from));
                 }
             }
+            // There are too many combinations, so merge them into one whose sides are unknown.
             if next.len() > MAX_PATHS {
                 let all = next.into_iter().flat_map(|(_, from)| from).collect();
                 next = vec![(Vec::new(), all)];

@@ -93,6 +93,7 @@ impl Walk<'_> {
     /// Walks an awaited call, and sets `result_node` to its node if its value is a `Result`.
     fn awaited_call(&mut self, wait: &ExprAwait, mut from: Frontier, result_node: &mut Option<usize>) -> Outcome {
         let mut base = plain(&wait.base);
+        // Split `signal::<M>(cx).any().within(..)` into the call and its chained methods, last method first.
         let mut chained = Vec::new();
         while let Expr::MethodCall(call) = base {
             if !takes_handle(chain_root(base), self.handle) {
@@ -126,6 +127,7 @@ impl Walk<'_> {
             self.errors.at(function, messages::CALLED_BY_VALUE);
             return Outcome::unknown(from);
         }
+        // Walk the arguments after the handle, which are evaluated before the call.
         for argument in call.args.iter().chain(chained.iter().rev().flat_map(|call| &call.args)).skip(1) {
             from = self.expr(argument, from).all();
         }
@@ -137,6 +139,7 @@ impl Walk<'_> {
         let is_part = self.context.parts.contains(&path);
         // The graph of a generic part is the same for all types.
         generics.take_if(|_| is_part);
+        // Handle the built-in calls that have rules of their own.
         let is = |names: &[&str]| ends_in(&path, names);
         if generics.is_none() && is(&["signal"]) {
             self.errors.at(function, messages::SIGNAL_WITHOUT_TYPE);
@@ -166,6 +169,7 @@ impl Walk<'_> {
             }
             child => child.flatten(),
         };
+        // Collect the properties of the node. A plain value is one that is not a `Result`.
         let value_is_plain =
             generics.is_some() || !chained.is_empty() || is(WAITS) || publishes_state(call) || is(&["start_detached"]);
 
@@ -177,7 +181,9 @@ impl Walk<'_> {
         let (matches, values) = (matching.is_some(), matching.map_or(&call.args, |matching| &matching.args));
         let is_alike_for_all_items =
             self.item_names.as_ref().is_some_and(|names| !names.iter().any(|name| uses(values, name)));
+        // A wait has stated its limit if it has a method besides the one that chooses the signal.
         let bounded = generics.is_none() || chained.len() > usize::from(chooses);
+        // For an `undo`, find the steps that it undoes. `undone` is `[None]` if they are unknown, and for other calls.
         let evidence = call.args.get(1).filter(|_| is(&["undo"]));
         let variable = evidence.map(plain).and_then(as_ident).map(ToString::to_string);
         let undone =
@@ -187,6 +193,7 @@ impl Walk<'_> {
             self.inline_errors.instead_of(call, evidence, messages::UNDO_OF_A_CHILD);
             return Outcome::unknown(from);
         }
+        // Add the node.
         let path = self.graph.path(&path);
         let undone: Vec<Option<usize>> =
             undone.iter().map(|step| step.as_ref().map(|step| self.graph.path(step))).collect();

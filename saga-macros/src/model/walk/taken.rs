@@ -24,6 +24,8 @@ pub(super) fn handed_on(body: &Block, Context { handle, is_part, .. }: Context<'
     flows.retain(|(_, value)| !matches!(value, Expr::Reference(_) | Expr::Unary(_)) && !mentions(value, "into_inner"));
     // A path that returns does not reach the `continue_as_new` below it.
     flows.extend(Nodes::in_block(body).exprs.into_iter().filter_map(returning).map(|path| (None, path)));
+    // Work backwards from the values that are handed on. `passed` collects the variables that they mention, and a value
+    // that flows into one of those variables is handed on too.
     while let Some(index) = flows
         .iter()
         .position(|(names, _)| names.as_ref().is_none_or(|names| names.iter().any(|name| passed.contains(name))))

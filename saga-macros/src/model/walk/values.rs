@@ -1,5 +1,7 @@
 //! Tracks whether a value is the `Ok` or `Err` of a call, through variables and patterns. An untracked value may be
 //! either.
+//!
+//! A value's *side* says which of the two it is (see `sides`). The parent module explains the two *readings*.
 
 use super::evidence::Holds;
 use super::{Reading, Walk};
@@ -45,6 +47,7 @@ impl Walk<'_> {
             return;
         };
         let text = name.ident.to_string();
+        // Whether the edge by which each exit leaves its call already tells `Ok` from `Err`.
         let from_calls = value.other.is_empty()
             && value.ok.iter().all(|exit| exit.on == On::Done)
             && value.err.iter().all(|exit| exit.on == On::Refused)

@@ -142,6 +142,7 @@ impl Reader {
         if receiver.is_context && KEYS.contains(&method) {
             return self.key(method, first);
         }
+        // Any other method of the context, such as `cx.env()`, returns no key. Only a clone is still the context.
         let receiver = if receiver.is_context && method != "clone" { Value::default() } else { receiver };
         if let "and_then" | "filter_map" | "flat_map" | "map" | "map_or" | "map_or_else" = method {
             return self.mapped(receiver, call);
@@ -177,6 +178,7 @@ impl Reader {
                 return text.reshaped(Shape::Parts, Shape::Text).reshaped(Shape::Packed, Shape::Text);
             }
             "replace" | "replacen" if !receiver.keys.is_empty() || receiver.literal.is_some() => {
+                // A replacement of at most one byte, as in `key.replace(':', "-")`, is taken to keep the length limit.
                 let grows = arguments.get(1).and_then(|new| new.len).is_none_or(|len| len > 1);
                 return if grows {
                     Value::any([receiver].into_iter().chain(arguments.into_iter().skip(1))).unbounded()

@@ -27,6 +27,7 @@ impl Reader {
                 parts.split_at_checked(usize::from(is_write))
         {
             let text = self.format(template, arguments);
+            // Only `write!` and `writeln!` have a target. The other macros return the text.
             let [target] = target else { return text };
             // A known length implies a `String`. Any other target may be a socket, so the text counts as sent.
             if self.value(target).len.is_none() && self.variable(target).is_some() {
@@ -89,6 +90,7 @@ impl Reader {
         for (placeholder, after) in pieces.filter_map(|piece| piece.split_once('}')) {
             let (name, spec) = placeholder.split_once(':').unwrap_or((placeholder, ""));
             let precision = spec.rsplit_once('.').filter(|(_, rest)| !rest.starts_with(['<', '^', '>']));
+            // `None` without a precision, and `Some(None)` for a precision whose value is unknown.
             let kept = precision.map(|(_, precision)| {
                 let argument = |at: Option<usize>| self.number(arguments.get(at?)?.1);
                 match precision.split_once('$') {

@@ -66,9 +66,11 @@ struct Variable {
     constant: Option<Constant>,
 }
 
+/// Evaluates a body to abstract values, and collects the keys that it sends.
 #[derive(Default)]
 struct Reader {
     file: Option<Rc<File>>,
+    /// The maximum length of a long key of this step.
     long_key: usize,
     /// The variables in scope, the innermost last.
     variables: Vec<Variable>,
@@ -162,6 +164,7 @@ impl Reader {
             }),
             Expr::While(loop_expr) => self.scoped(|reader| {
                 reader.value(&loop_expr.cond);
+                // `while key.len() > 35 { key.pop(); }` shortens the string to the number in its condition.
                 let shortens_to = match &*loop_expr.cond {
                     Expr::Binary(test) if matches!(test.op, BinOp::Gt(_)) => Some(reader.number(&test.right)),
                     Expr::Binary(test) if matches!(test.op, BinOp::Lt(_)) => Some(reader.number(&test.left)),
@@ -216,6 +219,7 @@ impl Reader {
         })
     }
 
+    /// Evaluates the body of a loop once. For `shortens_to`, see the field of that name.
     fn repeat(&mut self, body: &Block, shortens_to: Option<Option<usize>>) -> Value {
         let outer = std::mem::replace(&mut self.shortens_to, shortens_to);
         let outside = std::mem::replace(&mut self.outside_the_loop, self.variables.len());

@@ -1,4 +1,7 @@
 //! Abstract values: the keys that an expression contains, and how they were transformed.
+//!
+//! A key is an idempotency key. Its *form* is the format in which the step asked for it, as in
+//! `cx.key_in(KeyForm::Short)`. A key is *cut* if only a piece of it remains, and *whole* otherwise.
 
 use proc_macro2::Span;
 use syn::Path;
@@ -96,6 +99,8 @@ impl Value {
     }
 
     /// Returns a value that contains the keys of all `values`.
+    /// All other fields are reset. `Value::any([value])` thus keeps the keys of one value, and forgets its length, its
+    /// literal text, and that it is a context or a hasher.
     pub(super) fn any(values: impl IntoIterator<Item = Value>) -> Value {
         Value { keys: values.into_iter().flat_map(|value| value.keys).collect(), ..Value::default() }
     }
@@ -113,6 +118,7 @@ impl Value {
     pub(super) fn concat(mut values: Vec<Value>) -> Value {
         rejoin(&mut values);
         let literals: String = values.iter().filter_map(|value| value.literal.as_deref()).collect();
+        // Spaces suggest a sentence such as `Order {key}`, unless quotes or `=` suggest JSON or a query.
         let is_prose = literals.contains(' ') && !literals.contains(['"', '=']);
         let mut text = Value { len: Some(0), ..Value::default() };
         for mut value in values {
@@ -137,6 +143,7 @@ impl Value {
         self
     }
 
+    /// Returns the value of a struct or a collection that contains this value. Only the keys carry over.
     pub(super) fn packed(self) -> Value {
         Value::any([self]).reshaped(Shape::Text, Shape::Packed).reshaped(Shape::Parts, Shape::Packed)
     }
@@ -150,11 +157,13 @@ impl Value {
     /// Truncates the string. `kept` is the remaining length, if the start of the string is kept.
     pub(super) fn cut(mut self, at: Span, kept: Option<usize>) -> Value {
         for key in &mut self.keys {
+            // A key that ends within the kept prefix stays whole, as a short key does in `&key[..32]`.
             let fits = key.shape == Shape::Text && key.end.zip(kept).is_some_and(|(end, kept)| end <= kept);
             if key.shape != Shape::Packed && !fits {
                 key.cut.get_or_insert(Cut { at, part: None });
             }
         }
+        // Keep only the keys, and the smaller of the known length limits.
         Value { len: self.len.into_iter().chain(kept).min(), ..Value::any([self]) }
     }
 
