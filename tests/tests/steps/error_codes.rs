@@ -77,7 +77,7 @@ where
     let error = Coded { class, code: code.to_owned() };
     let engine = Engine::builder(virtual_store(), error).saga::<S>().start().await.unwrap();
     let handle = engine.start(saga()).await.unwrap();
-    handle.outcome_or_review().await.unwrap();
+    let _ = handle.outcome_or_review().await.unwrap();
     let run = engine.inspect(handle.id()).await.unwrap();
     let (_, step) = run.steps().next().unwrap();
 
