@@ -11,7 +11,7 @@ use crate::exchange::{Code, FailureReport, FanOuts};
 use crate::journal::{Run, StepState};
 use crate::run::CallNumber;
 
-/// The number of entries at which forward work stops and a review opens. Undos may still add entries.
+/// The number of entries at which forward work stops and a review opens. An unwind may still add entries.
 ///
 /// The entries of failed attempts and retries do not count. `all!` and an operator's `retry` raise the limit.
 pub const JOURNAL_LIMIT: u64 = 10_000;
