@@ -8,12 +8,10 @@
 //! An unwind or a review affects the whole run, so neither starts while an attempt is in flight. In a saga with races,
 //! the body also gets a turn before the steps and before their retries: see `races`.
 
-use crate::contract::Class;
 use crate::decide::calls::{children, declarations, new_calls, races, requests, waits};
 use crate::decide::inputs::permits;
 use crate::decide::steps::open_step::open_step;
 use crate::decide::{Blocker, BodyState, LimitedCall, Next, PendingRequests, Situation, unwind};
-use crate::exchange::Code;
 use crate::journal::{Cause, Entry, Reason, StepState, Violation};
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
@@ -53,6 +51,10 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
     }
     if let Some(progress) = branches.progress {
         return progress;
+    }
+    // A signal has arrived, and the body is stuck.
+    if let Some(review) = branches.review {
+        return review;
     }
 
     follow_body(at, branches)
@@ -186,9 +188,7 @@ fn follow_body(at: &Situation<'_>, branches: Branches) -> Next {
         BodyState::Incompatible(reason) => Next::Diverged(reason.clone()),
         BodyState::Returned(Ok(output), _) => after_success(at, output),
         BodyState::Returned(Err((error, message)), _) => after_error(at, error, message),
-        BodyState::Stuck(reason) => {
-            at.review(None, Reason::ForwardExhausted, Code::BodyStuck.report(Class::Unknown, reason))
-        }
+        BodyState::Stuck(reason) => at.review_stuck_body(reason),
     }
 }
 

@@ -56,8 +56,13 @@ fn receive_signal(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: 
         // Only the body has the type that can deserialize and match the signal.
         BodyState::Unknown => Some(Next::Poll),
         BodyState::Pending(pending) => receive_first_match(at, call, pending, candidates),
-        // The body has ended, for example by a panic in another branch, so the signal is matched only by its name.
-        BodyState::Returned(..) | BodyState::Stuck(_) | BodyState::Incompatible(_) => Some(record(call, oldest)),
+        // A bad deploy breaks the body of a run that waits for the payment of invoice 1, and that of invoice 2 arrives.
+        // Nothing can match the signal now, so it stays in the inbox, and the run reports its broken body.
+        BodyState::Incompatible(reason) => Some(Next::Diverged(reason.clone())),
+        BodyState::Stuck(_) if at.run.is_attempting() => Some(Next::Suspend { until: None }),
+        BodyState::Stuck(reason) => Some(at.review_stuck_body(reason)),
+        // The body has returned, so nothing reads the signal.
+        BodyState::Returned(..) => Some(record(call, oldest)),
     }
 }
 

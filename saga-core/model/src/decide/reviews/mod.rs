@@ -31,6 +31,11 @@ impl Situation<'_> {
         }])
     }
 
+    /// Opens a review of a body that has panicked, or has requested something that cannot be journaled.
+    pub(crate) fn review_stuck_body(&self, reason: &str) -> Next {
+        self.review(None, Reason::ForwardExhausted, Code::BodyStuck.report(Class::Unknown, reason))
+    }
+
     /// Returns what the trouble began with. For example, a review of a failed refund also shows the declined shipment
     /// that made the run unwind.
     fn original_failure(&self, call: Option<CallNumber>, last: &FailureReport) -> Option<FailureReport> {
