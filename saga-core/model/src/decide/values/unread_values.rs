@@ -1,6 +1,7 @@
 //! Finds the parts of a stored value that this worker's code would not read. `gates::unread_values` acts on them.
 //!
 //! Each function returns a description of the first such part, or `None` if the code reads the whole value.
+//! So does the function in a [`FullReader`], which the macros generate for each type.
 
 use crate::decide::values::handover::{Source, Unreadable};
 use crate::decide::{PendingRequests, Situation};

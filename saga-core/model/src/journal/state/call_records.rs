@@ -55,7 +55,8 @@ pub(crate) struct CallRecord {
     // `once`.
     /// The claim, if the call has requested one.
     pub(crate) claim: Option<Box<OnceClaim>>,
-    /// The time of that request, unless a person had just ruled out that a lost run holds the claim.
+    /// The time of that request. A later recovery lists the run for it, because a lost run may have had the same claim.
+    /// It is `None` if a person has already checked that, in a `restored_once` review.
     pub(crate) unreviewed_claim: Option<Timestamp>,
 }
 
