@@ -2,6 +2,9 @@
 //!
 //! It walks both graphs in lockstep, and compares the calls that a journal records. It checks structure, not values:
 //! only a replay detects a condition that now chooses a different branch.
+//!
+//! For example, if the old version calls `reserve` and then `charge`, an open run may have both in its journal. The new
+//! version must then be able to call `charge` directly after `reserve`.
 
 use super::check::{Layout, is_loop};
 use super::const_str::{Text, same_text, starts_with};
@@ -12,8 +15,10 @@ use super::{Definition, LONGEST_BODY, NodeKind, Returned};
 const MAX_PAIRS: usize = 4 * LONGEST_BODY;
 const NONE: usize = usize::MAX;
 
+/// A way in which a run leaves a node.
 #[derive(Clone, Copy)]
 enum Exit {
+    /// The call at the node completes, or is refused.
     Outcome(Follow),
     /// The branch of a fork with this number.
     Branch(usize),
@@ -26,6 +31,35 @@ enum Comparison<'a> {
     Appends,
     /// Two consecutive nodes of the earlier version. In the new version, the second cannot follow the first.
     Incompatible(&'a NodeKind, &'a NodeKind),
+}
+
+/// A state of the search: the nodes that one sequence of calls leads to, in both versions.
+#[derive(Clone, Copy)]
+struct Pair {
+    old_node: usize,
+    new_nodes: NodeSet,
+    /// The index of the previous pair with the same `old_node`, or [`NONE`].
+    previous: usize,
+}
+
+/// The latest results of the search. They often repeat, because all arms of a `match` in a loop lead to the same nodes.
+#[derive(Clone, Copy)]
+struct Cache {
+    /// The nodes of the new version that were last left by a call's outcome, and the nodes that follow them.
+    followed_from: NodeSet,
+    followed_to: NodeSet,
+    /// The successors in each version that were last compared.
+    compared_old: NodeSet,
+    compared_new: NodeSet,
+}
+
+impl Cache {
+    const EMPTY: Cache = Cache {
+        followed_from: NodeSet::NONE,
+        followed_to: NodeSet::NONE,
+        compared_old: NodeSet::NONE,
+        compared_new: NodeSet::NONE,
+    };
 }
 
 impl Definition {
@@ -65,11 +99,18 @@ impl Definition {
     #[doc(hidden)]
     #[track_caller]
     pub const fn signature_has(signature: &str, part: &str, message: &str) {
-        let (signature, part) = (signature.as_bytes(), part.as_bytes());
-        let (mut start, mut same) = (0, 0);
-        while same < part.len() {
+        let signature = signature.as_bytes();
+        let part = part.as_bytes();
+        let mut start = 0;
+        let mut matched = 0;
+        while matched < part.len() {
             assert!(start + part.len() <= signature.len(), "{}", message);
-            (start, same) = if signature[start + same] == part[same] { (start, same + 1) } else { (start + 1, 0) };
+            if signature[start + matched] == part[matched] {
+                matched += 1;
+            } else {
+                start += 1;
+                matched = 0;
+            }
         }
     }
 
@@ -80,16 +121,22 @@ impl Definition {
         &self,
         serving: impl Fn(&'static Definition) -> Option<&'static Definition>,
     ) -> Option<(&'static Definition, &'static str)> {
-        self.nodes.iter().enumerate().find_map(|(index, node)| {
-            let NodeKind::Child { definition, .. } = node.kind else { return None };
-            let new = serving(definition).filter(|_| !node.kind.is_detached())?;
-            let (before, after) = (definition.family(), new.family());
-            if after.has_pivot && !before.has_pivot {
+        for (index, node) in self.nodes.iter().enumerate() {
+            let NodeKind::Child { definition, .. } = node.kind else { continue };
+            let Some(new) = serving(definition) else { continue };
+            if node.kind.is_detached() {
+                continue;
+            }
+            let old_family = definition.family();
+            let new_family = new.family();
+            if new_family.has_pivot && !old_family.has_pivot {
                 return Some((new, "has an irreversible step, and the parent must be able to undo its child"));
             }
-            let outlives = after.lasting.is_some() && Layout::of(self).revoking_scope(self, index).is_some();
-            outlives.then_some((new, "has an effect without an undo, and the parent's branch may lose a race"))
-        })
+            if new_family.lasting.is_some() && Layout::of(self).revoking_scope(self, index).is_some() {
+                return Some((new, "has an effect without an undo, and the parent's branch may lose a race"));
+            }
+        }
+        None
     }
 
     /// Returns whether this definition calls a different step that has the same name as the step at `node`.
@@ -97,72 +144,92 @@ impl Definition {
         let NodeKind::Step(theirs) = node else { return false };
         let same_name = nodes_where!(self, NodeKind::Step(ours) if same_text(ours.name, theirs.name));
         let Some(call) = same_name.first() else { return false };
-        matches!(self.nodes[call].kind, NodeKind::Step(ours) if !same_text(ours.module, theirs.module) || !same_text(ours.function().1, theirs.function().1))
+        let NodeKind::Step(ours) = self.nodes[call].kind else { return false };
+        !same_text(ours.module, theirs.module) || !same_text(ours.function().1, theirs.function().1)
     }
 
     /// Checks that this definition can make every sequence of calls that `old` can make.
+    ///
+    /// This is a breadth-first search over [`Pair`]s. It is a single function because each function call counts against
+    /// the compiler's limit for constant evaluation.
     const fn compare<'a>(&self, old: &'a Definition) -> Comparison<'a> {
-        let (ours, theirs) = (Traces::of(self, true), Traces::of(old, true));
-        let (theirs_with_items, equivalents) =
-            (Traces::of(old, false), self.equivalents(old, ours.calls, theirs.calls));
-        // Each pair holds a node of the old graph, the nodes of the new graph that the same calls lead to, and the
-        // index of the previous pair for that old node.
-        let mut pairs = [(0, NodeSet::one(0), NONE); MAX_PAIRS];
-        let mut latest = [NONE; LONGEST_BODY];
-        // Caches, because the arms of a `match` in a loop all lead to the same nodes.
-        let mut compared = [(NodeSet::NONE, NodeSet::NONE); 2];
-        let mut followed = [(NodeSet::NONE, NodeSet::NONE); 2];
-        // `pairs[done..known]` is the queue of a breadth-first search.
-        let (mut known, mut done, mut appends) = (1, 0, false);
+        let new_traces = Traces::of(self, Loops::MayBeSkipped);
+        let old_traces = Traces::of(old, Loops::MayBeSkipped);
+        let old_traces_with_items = Traces::of(old, Loops::RunAtLeastOnce);
+        let equivalents = self.equivalents(old, new_traces.calls, old_traces.calls);
+
+        // The search begins with the start nodes of both versions. `pairs[done..known]` is its queue.
+        let mut pairs = [Pair { old_node: 0, new_nodes: NodeSet::one(0), previous: NONE }; MAX_PAIRS];
+        let mut known = 1;
+        let mut done = 0;
+        // For each old node, the index of its latest pair. `Pair::previous` leads to the earlier ones.
+        let mut latest_pair = [NONE; LONGEST_BODY];
+        let mut caches = [Cache::EMPTY; 2];
+        let mut appends = false;
+
         while done < known {
-            let (from, nodes, _) = pairs[done];
-            let kind = &old.nodes[from].kind;
+            let Pair { old_node, new_nodes, .. } = pairs[done];
+            let kind = &old.nodes[old_node].kind;
             let is_fork = matches!(kind, NodeKind::Fork);
-            let exits = if is_fork { old.next(from).len() } else { 1 + kind.can_be_refused() as usize };
-            let mut number = 0;
-            while number < exits {
-                let exit = match number {
-                    _ if is_fork => Exit::Branch(number),
+            let exit_count = if is_fork { old.next(old_node).len() } else { 1 + kind.can_be_refused() as usize };
+            let mut exit_number = 0;
+            while exit_number < exit_count {
+                let exit = match exit_number {
+                    _ if is_fork => Exit::Branch(exit_number),
                     0 => Exit::Outcome(Follow::Done),
                     _ => Exit::Outcome(Follow::Refused),
                 };
-                // The slot in the caches: 0 after a completed call, and 1 after a refused one.
-                let side = number % 2;
-                number += 1;
-                let next = if !is_fork && followed[side].0.is(nodes) {
-                    followed[side].1
+                // A completed call uses the first cache, and a refused call uses the second.
+                let cache = &mut caches[exit_number % 2];
+                exit_number += 1;
+
+                // Take this exit in the new version.
+                let new_next = if is_fork {
+                    new_traces.after(self, new_nodes, exit)
                 } else {
-                    ours.after(self, nodes, exit)
+                    if !cache.followed_from.is(new_nodes) {
+                        cache.followed_from = new_nodes;
+                        cache.followed_to = new_traces.after(self, new_nodes, exit);
+                    }
+                    cache.followed_to
                 };
-                if !is_fork {
-                    followed[side] = (nodes, next);
+
+                // Take it in the old version. If both versions have a loop here, assume that it iterates. Only a replay
+                // shows whether both skip it.
+                let traces = if new_next.meets(new_traces.loops) { &old_traces_with_items } else { &old_traces };
+                let old_next = traces.after(old, NodeSet::one(old_node), exit);
+
+                let only_old_can_end = old_next.meets(old_traces.ends) && !new_next.meets(new_traces.ends);
+                if only_old_can_end {
+                    appends |= self.leads_to_work(new_next.and(new_traces.calls));
                 }
-                // If both versions have a loop, assume that it iterates. Only a replay shows whether both skip it.
-                let traces = if next.meets(ours.loops) { &theirs_with_items } else { &theirs };
-                let mut targets = traces.after(old, NodeSet::one(from), exit);
-                if targets.meets(theirs.ends) && !next.meets(ours.ends) {
-                    appends |= self.leads_to_work(next.and(ours.calls));
-                }
-                targets = targets.and(theirs.calls);
-                if compared[side].0.is(targets) && compared[side].1.is(next) {
+
+                let mut old_calls = old_next.and(old_traces.calls);
+                if cache.compared_old.is(old_calls) && cache.compared_new.is(new_next) {
                     continue;
                 }
-                compared[side] = (targets, next);
-                // Each call that the old version can make next needs an equivalent here. Queue the pairs that are new.
-                while let Some(to) = targets.pop() {
-                    let (matching, mut seen) = (next.and(equivalents[to]), latest[to]);
-                    if matching.is_empty() {
-                        return Comparison::Incompatible(kind, &old.nodes[to].kind);
+                cache.compared_old = old_calls;
+                cache.compared_new = new_next;
+
+                // Each call that the old version can make next needs an equivalent in the new version.
+                while let Some(old_call) = old_calls.pop() {
+                    let new_calls = new_next.and(equivalents[old_call]);
+                    if new_calls.is_empty() {
+                        return Comparison::Incompatible(kind, &old.nodes[old_call].kind);
                     }
-                    while seen != NONE && !pairs[seen].1.is(matching) {
-                        seen = pairs[seen].2;
+                    // Queue the pair, unless the search has already found it.
+                    let mut existing = latest_pair[old_call];
+                    while existing != NONE && !pairs[existing].new_nodes.is(new_calls) {
+                        existing = pairs[existing].previous;
                     }
-                    if seen == NONE {
+                    if existing == NONE {
                         assert!(
                             known < MAX_PAIRS,
                             "these versions have too many paths to compare\nhelp: remove `continues`, and register both"
                         );
-                        (pairs[known], latest[to]) = ((to, matching, latest[to]), known);
+                        pairs[known] =
+                            Pair { old_node: old_call, new_nodes: new_calls, previous: latest_pair[old_call] };
+                        latest_pair[old_call] = known;
                         known += 1;
                     }
                 }
@@ -207,12 +274,20 @@ impl Definition {
     }
 }
 
+/// Returns the slot of `hash` in a hash table with linear probing, or the empty slot in which it belongs.
 const fn slot_of(table: &[(u64, NodeSet)], hash: u64) -> usize {
     let mut slot = (hash >> 16) as usize % table.len();
     while table[slot].0 != hash && !table[slot].1.is_empty() {
         slot = (slot + 1) % table.len();
     }
     slot
+}
+
+/// The assumption about the number of iterations of each `for` and `while` loop.
+#[derive(Clone, Copy)]
+enum Loops {
+    MayBeSkipped,
+    RunAtLeastOnce,
 }
 
 /// A definition reduced to the nodes that a journal records, with the recorded nodes that can follow each node.
@@ -229,32 +304,38 @@ struct Traces {
 }
 
 impl Traces {
-    /// Computes the traces. Unless `may_skip_loops` is set, assumes that each loop has at least one iteration.
-    const fn of(definition: &Definition, may_skip_loops: bool) -> Traces {
+    const fn of(definition: &Definition, loops: Loops) -> Traces {
+        let may_skip_loops = matches!(loops, Loops::MayBeSkipped);
         let none = [NodeSet::NONE; LONGEST_BODY];
         let mut traces =
             Traces { calls: NodeSet::NONE, loops: NodeSet::NONE, ends: NodeSet::NONE, next: none, entering: none };
         // First classify the nodes. A silent node, such as an `if`, leaves nothing in a journal.
-        let (mut silent, mut silent_count, mut node) = ([0; LONGEST_BODY], 0, definition.nodes.len());
+        let mut silent = [0; LONGEST_BODY];
+        let mut silent_count = 0;
+        let mut node = definition.nodes.len();
         while node > 0 {
             node -= 1;
             let is_silent = match &definition.nodes[node].kind {
                 NodeKind::Return(Returned::Err) => continue,
                 kind if matches!(kind, NodeKind::Return(_)) || kind.is_mark(AGAIN) => {
-                    (traces.ends, traces.next[node]) = (traces.ends.with(node), NodeSet::one(node));
+                    traces.ends = traces.ends.with(node);
+                    traces.next[node] = NodeSet::one(node);
                     continue;
                 }
                 kind @ NodeKind::Value(_) => kind.is_mark(SINCE) || kind.is_mark(BLOCK),
                 NodeKind::Branch(label) if is_loop(label) && !starts_with(label, "loop") => {
-                    (traces.loops, traces.next[node]) = (traces.loops.with(node), NodeSet::one(node));
+                    traces.loops = traces.loops.with(node);
+                    traces.next[node] = NodeSet::one(node);
                     true
                 }
                 kind => matches!(kind, NodeKind::Branch(_)),
             };
             if is_silent {
-                (silent[silent_count], silent_count) = (node, silent_count + 1);
+                silent[silent_count] = node;
+                silent_count += 1;
             } else {
-                (traces.calls, traces.next[node]) = (traces.calls.with(node), NodeSet::one(node));
+                traces.calls = traces.calls.with(node);
+                traces.next[node] = NodeSet::one(node);
             }
         }
         // Then give each silent node the calls and ends of its successors, until nothing changes.
@@ -265,34 +346,41 @@ impl Traces {
             let mut number = 0;
             while number < silent_count {
                 let node = silent[number];
-                let (mut edges, mut next) = (definition.next(node), traces.next[node]);
+                let mut edges = definition.next(node);
+                let mut next = traces.next[node];
                 let mut entering = traces.entering[node];
                 // The first edge of a loop's head leads into its body.
                 let mut is_entry = true;
                 while let [edge, others @ ..] = edges {
                     let reached = traces.along(node, edge.to as usize);
                     next = next.or(reached);
-                    if is_entry || may_skip_loops || !traces.loops.has(node) {
+                    let skips_a_required_loop = !is_entry && !may_skip_loops && traces.loops.has(node);
+                    if !skips_a_required_loop {
                         entering = entering.or(reached);
                     }
-                    (edges, is_entry) = (others, false);
+                    edges = others;
+                    is_entry = false;
                 }
                 changed |= !next.is(traces.next[node]) || !entering.is(traces.entering[node]);
-                (traces.next[node], traces.entering[node]) = (next, entering);
+                traces.next[node] = next;
+                traces.entering[node] = entering;
                 number += 1;
             }
         }
         traces
     }
 
+    /// Returns the nodes that an edge leads to. Only a forward edge enters a loop: a back edge repeats it.
     const fn along(&self, from: usize, to: usize) -> NodeSet {
         if from < to { self.entering[to] } else { self.next[to] }
     }
 
+    /// Returns the calls, ends and loop heads that come next if a run leaves one of `nodes` by `exit`.
     const fn after(&self, definition: &Definition, mut nodes: NodeSet, exit: Exit) -> NodeSet {
         let mut next = NodeSet::NONE;
         while let Some(node) = nodes.pop() {
-            let (edges, is_call) = (definition.next(node), definition.nodes[node].kind.contract().is_some());
+            let edges = definition.next(node);
+            let is_call = definition.nodes[node].kind.contract().is_some();
             let mut successors = match exit {
                 Exit::Branch(number) => NodeSet::one(edges[number].to as usize),
                 Exit::Outcome(follow) if is_call => definition.successors(node, follow),
