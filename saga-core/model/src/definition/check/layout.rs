@@ -50,7 +50,8 @@ pub(in crate::definition) struct Layout {
 
 impl Layout {
     pub(in crate::definition) const fn of(definition: &Definition) -> Layout {
-        let (nodes, none) = (definition.nodes, [NONE; LONGEST_BODY]);
+        let nodes = definition.nodes;
+        let none = [NONE; LONGEST_BODY];
         let mut layout = Layout {
             scope: none,
             last: none,
@@ -69,7 +70,9 @@ impl Layout {
             pivots: NodeSet::NONE,
             has_requirements: false,
         };
-        let (mut index, mut scope, count) = (0, NONE, nodes.len());
+        let mut index = 0;
+        let mut scope = NONE;
+        let count = nodes.len();
         while index < count {
             layout.scope[index] = scope;
             if scope != NONE {
@@ -201,7 +204,8 @@ impl Layout {
 
     /// Returns the slot of `by_name` that has this name, or else the free slot for it. Uses linear probing.
     const fn slot(&self, definition: &Definition, name: &str) -> usize {
-        let (mut slot, mut bytes) = (0, name.as_bytes());
+        let mut slot = 0;
+        let mut bytes = name.as_bytes();
         while let [byte, rest @ ..] = bytes {
             (slot, bytes) = ((slot * 131 + *byte as usize * 7) % SLOTS, rest);
         }
@@ -218,7 +222,8 @@ impl Layout {
 
     /// Returns the steps with this name, from any module.
     pub(super) const fn steps_named(&self, definition: &Definition, name: &str) -> NodeSet {
-        let (mut steps, mut step) = (NodeSet::NONE, self.by_name[self.slot(definition, name)]);
+        let mut steps = NodeSet::NONE;
+        let mut step = self.by_name[self.slot(definition, name)];
         while step != NONE {
             (steps, step) = (steps.with(step as usize), self.next_same_name[step as usize]);
         }
@@ -265,7 +270,8 @@ impl Layout {
 
     /// Returns the ends of a fork's branches, without those of nested forks.
     pub(super) const fn ends_of(&self, fork: usize) -> NodeSet {
-        let (mut all, mut own) = (self.branch_ends.and(self.inside(fork)), NodeSet::NONE);
+        let mut all = self.branch_ends.and(self.inside(fork));
+        let mut own = NodeSet::NONE;
         while let Some(end) = all.pop() {
             if self.scope[end] as usize == fork {
                 own = own.with(end);
@@ -282,7 +288,8 @@ impl Layout {
         while self.scope[index] as usize != fork {
             index = self.scope[index] as usize;
         }
-        let (first, mut last) = (self.branch[index], index);
+        let first = self.branch[index];
+        let mut last = index;
         while last < self.last[fork] as usize
             && (self.scope[last + 1] as usize != fork || self.branch[last + 1] == first)
         {
@@ -293,7 +300,8 @@ impl Layout {
 
     /// Returns the nodes that may run concurrently with `index`. Only the enclosing forks in `forks` are considered.
     pub(super) const fn concurrent_with(&self, index: usize, forks: NodeSet) -> NodeSet {
-        let (mut others, mut scope) = (NodeSet::NONE, self.scope[index]);
+        let mut others = NodeSet::NONE;
+        let mut scope = self.scope[index];
         while scope != NONE {
             if forks.has(scope as usize) {
                 others = others.or(self.other_branches(scope as usize, index));
@@ -306,16 +314,21 @@ impl Layout {
     /// Returns whether this edge leaves the fork because a branch has failed.
     pub(super) const fn is_error_exit(&self, definition: &Definition, fork: usize, from: usize, to: usize) -> bool {
         let is_joined = matches!(definition.nodes[from].kind, NodeKind::Joined) && self.scope[from] as usize == fork;
-        !is_joined && (from == fork || self.contains(fork, from)) && !self.contains(fork, to)
+        if is_joined {
+            return false;
+        }
+        let starts_inside = from == fork || self.contains(fork, from);
+        starts_inside && !self.contains(fork, to)
     }
 
     /// Returns the outermost scope that may undo this node's effect while the run continues: a race, or an
     /// `undo_on_error!` block that can still fail.
     pub(in crate::definition) const fn revoking_scope(&self, definition: &Definition, index: usize) -> Option<usize> {
-        let (mut found, mut enclosing) = (None, self.scope[index]);
+        let mut found = None;
+        let mut enclosing = self.scope[index];
         while enclosing != NONE {
             let scope = enclosing as usize;
-            if self.races.has(scope) || self.blocks.has(scope) && self.can_fail_after(definition, scope, index) {
+            if self.races.has(scope) || (self.blocks.has(scope) && self.can_fail_after(definition, scope, index)) {
                 found = Some(scope);
             }
             enclosing = self.scope[scope];
@@ -324,7 +337,8 @@ impl Layout {
     }
 
     pub(super) const fn can_fail_after(&self, definition: &Definition, block: usize, index: usize) -> bool {
-        let (inside, failed) = (self.inside(block), self.last_of(block));
+        let inside = self.inside(block);
+        let failed = self.last_of(block);
         let others = self.concurrent_with(index, self.forks.and(inside));
         let next = definition.successors(index, Follow::Done).or(others.without(self.branch_ends));
         definition.reach(next, NodeSet::ALL.without(inside), Follow::Possible).has(failed)

@@ -52,7 +52,8 @@ impl Checked {
 
     /// Returns whether `node` follows the pivot only in a later iteration of a loop.
     const fn is_in_a_later_iteration(&self, node: usize, pivot: usize) -> bool {
-        let (definition, earlier) = (self.definition, NodeSet::range(0, pivot));
+        let definition = self.definition;
+        let earlier = NodeSet::range(0, pivot);
         let later = definition.after(NodeSet::one(pivot), Follow::Done);
         // The code after a `for` or `while` loop follows its head.
         let heads = nodes_where!(definition, NodeKind::Branch(label) if is_loop(label)).and(later);
@@ -74,7 +75,8 @@ impl Checked {
 
     /// Builds the message for a violation. `source` is the user's source text at this node.
     pub(super) const fn message(&self, violation: Violation, node: usize, source: &str, lines: &[u32]) -> Text {
-        let (name, kind) = (self.definition.name_at(node), &self.definition.nodes[node].kind);
+        let name = self.definition.name_at(node);
+        let kind = &self.definition.nodes[node].kind;
         match violation {
             Violation::NotJournaled => not_journaled(kind, source),
             Violation::EndlessChild => Text::of(&[
@@ -182,8 +184,10 @@ impl Checked {
     }
 
     const fn refused_after(&self, call: usize, pivot: usize, lines: &[u32]) -> Text {
-        let (definition, kind) = (self.definition, &self.definition.nodes[call].kind);
-        let (name, other) = (definition.name_at(call), definition.name_at(pivot));
+        let definition = self.definition;
+        let kind = &self.definition.nodes[call].kind;
+        let name = definition.name_at(call);
+        let other = definition.name_at(pivot);
         let Some(contract) = kind.contract() else { return Text::of(&[]) };
         let is_child = self.is_child(call);
         let text = Text::of(&[if is_child { "the child `" } else { "`" }, name, "` may be refused "]);
@@ -225,7 +229,8 @@ impl Checked {
     }
 
     const fn continues_when_refused(&self, call: usize) -> bool {
-        let (definition, pivots) = (self.definition, self.analysis.layout.pivots);
+        let definition = self.definition;
+        let pivots = self.analysis.layout.pivots;
         let returns = nodes_where!(definition, NodeKind::Return(_));
         let Some(next) = definition.successors(call, Follow::Refused).without(returns).first() else { return false };
         definition.nodes[call].kind.can_be_refused()
@@ -248,7 +253,8 @@ impl Checked {
     }
 
     const fn outlives(&self, call: usize, scope: usize) -> Text {
-        let (name, kind) = (self.definition.name_at(call), &self.definition.nodes[call].kind);
+        let name = self.definition.name_at(call);
+        let kind = &self.definition.nodes[call].kind;
         let text = match (kind, kind.family().lasting) {
             _ if kind.is_detached() => Text::of(&["the detached run of `", name, "` cannot be undone"]),
             (NodeKind::Child { .. }, Some(Lasting::Step(step))) => {
@@ -290,7 +296,9 @@ impl Checked {
     }
 
     const fn unmet(&self, call: usize, id: StepName, lines: &[u32]) -> Text {
-        let (definition, layout, step) = (self.definition, &self.analysis.layout, id.name);
+        let definition = self.definition;
+        let layout = &self.analysis.layout;
+        let step = id.name;
         let text = Text::of(&["`", definition.name_at(call), "` requires `"]);
         let has_name_clash =
             layout.find_step(definition, call, id).is_none() && !layout.steps_named(definition, step).is_empty();
@@ -367,7 +375,8 @@ impl Checked {
     }
 
     pub(super) const fn open_undo_message(&self, call: usize, lines: &[u32]) -> Text {
-        let (name, is_child) = (self.definition.name_at(call), self.is_child(call));
+        let name = self.definition.name_at(call);
+        let is_child = self.is_child(call);
         let text = Text::of(&["the effect of `", name, "` may still exist, but the next turn cannot undo it"]);
         let text = self.called_at(text, call, lines);
         if self.is_left_by_a_failure(call) {

@@ -56,7 +56,9 @@ impl Checked {
     /// Analyzes a definition with the macro's notes about its body.
     #[doc(hidden)]
     pub const fn with_notes(definition: &'static Definition, notes: &'static [Note]) -> Checked {
-        let (mut is_incomplete, mut keeps, mut rest) = (false, [].as_slice(), notes);
+        let mut is_incomplete = false;
+        let mut keeps = [].as_slice();
+        let mut rest = notes;
         while let [note, others @ ..] = rest {
             if let Note::Keeps(items) = note {
                 keeps = items;
@@ -64,8 +66,10 @@ impl Checked {
             (is_incomplete, rest) = (is_incomplete || matches!(note, Note::Incomplete), others);
         }
         let analysis = Analysis::of(definition, notes);
-        let (mut violating, mut turns) = (NodeSet::NONE, NodeSet::NONE);
-        let (mut node, count) = (0, if is_incomplete { 0 } else { definition.nodes.len() });
+        let mut violating = NodeSet::NONE;
+        let mut turns = NodeSet::NONE;
+        let mut node = 0;
+        let count = if is_incomplete { 0 } else { definition.nodes.len() };
         while node < count {
             if analysis.violation(definition, node).is_some() {
                 violating = violating.with(node);
@@ -87,7 +91,8 @@ impl Checked {
         };
         checked.provisional = checked.provisional_calls();
         if !turns.is_empty() {
-            let (search, mut open_turns) = (Search::of_turn(&checked), NodeSet::NONE);
+            let search = Search::of_turn(&checked);
+            let mut open_turns = NodeSet::NONE;
             while let Some(end) = turns.pop() {
                 if !search.open_undos(end).is_empty() {
                     open_turns = open_turns.with(end);

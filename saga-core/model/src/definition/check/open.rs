@@ -79,8 +79,11 @@ pub(super) struct Search<'a> {
 
 impl<'a> Search<'a> {
     const fn new(checked: &'a Checked, mode: Mode) -> Search<'a> {
-        let (definition, layout, notes) = (checked.definition, &checked.analysis.layout, checked.notes);
-        let (mut noted, mut rest) = (NodeSet::NONE, notes);
+        let definition = checked.definition;
+        let layout = &checked.analysis.layout;
+        let notes = checked.notes;
+        let mut noted = NodeSet::NONE;
+        let mut rest = notes;
         while let [note, others @ ..] = rest {
             if let Note::Settles { from, .. } = note {
                 noted = noted.with(*from as usize);
@@ -109,7 +112,9 @@ impl<'a> Search<'a> {
     /// Returns the calls whose effects may still need an undo at `end`, except calls of the steps in `keeps(..)`, and
     /// those that the body may settle out of the macro's sight.
     pub(super) const fn open_undos(&self, end: usize) -> NodeSet {
-        let (mut kept, mut keeps, open) = (NodeSet::NONE, self.checked.keeps, self.open[end].any);
+        let mut kept = NodeSet::NONE;
+        let mut keeps = self.checked.keeps;
+        let open = self.open[end].any;
         while let [keep, others @ ..] = keeps {
             (kept, keeps) = (kept.or(self.layout.steps_named(self.definition, keep.step)), others);
         }
@@ -132,7 +137,8 @@ impl<'a> Search<'a> {
     /// to stay, so it counts only if it is repeated. `repeats` is whether a second call would redo the same work.
     pub(super) const fn is_half_done(checked: &'a Checked, compound: &Compound, repeats: bool) -> bool {
         // First find the effects that are open inside the compound.
-        let (definition, mut inside) = (checked.definition, Search::new(checked, Mode::Inside));
+        let definition = checked.definition;
+        let mut inside = Search::new(checked, Mode::Inside);
         inside.reached = NodeSet::one(compound.first);
         inside.run(compound.first, compound.last);
         // Then carry them over its error exits, and follow them through the rest of the body.
@@ -157,7 +163,8 @@ impl<'a> Search<'a> {
     }
 
     const fn keeps_or_repeats(&self, compound: usize, repeats: bool) -> bool {
-        let (mut left, mut reached) = (NodeSet::NONE, self.reached);
+        let mut left = NodeSet::NONE;
+        let mut reached = self.reached;
         while let Some(node) = reached.pop() {
             left = left.or(self.open[node].any);
         }
@@ -169,8 +176,10 @@ impl<'a> Search<'a> {
         }
         reached = self.reached;
         while let Some(node) = reached.pop() {
-            let (open, kind) = (self.open[node].any, &self.definition.nodes[node].kind);
-            let (ends_turn, lasting) = (kind.is_mark(AGAIN), open.without(compensable));
+            let open = self.open[node].any;
+            let kind = &self.definition.nodes[node].kind;
+            let ends_turn = kind.is_mark(AGAIN);
+            let lasting = open.without(compensable);
             let keeps =
                 matches!(kind, NodeKind::Return(Returned::Ok | Returned::Either)) || self.layout.pivots.has(node);
             if open.meets(compensable) && (keeps || ends_turn || node == compound) {
@@ -193,7 +202,8 @@ impl<'a> Search<'a> {
             let mut index = first;
             while index <= last {
                 let node = &self.definition.nodes[index];
-                let (mut edge, end) = (node.first as usize, (node.first + node.edges) as usize);
+                let mut edge = node.first as usize;
+                let end = (node.first + node.edges) as usize;
                 while edge < end && self.reached.has(index) {
                     let to = self.definition.edges[edge].to as usize;
                     let is_within = first <= to && to <= last;
@@ -201,9 +211,11 @@ impl<'a> Search<'a> {
                         && let Some(open) = self.on_edge(index, edge)
                         && self.add(to, open)
                     {
-                        // A fork's error exits depend on its branch ends, but have lower indices: make another pass.
                         let to_node = &self.definition.nodes[to];
-                        changed |= to <= index && to_node.edges > 0 || matches!(to_node.kind, NodeKind::BranchEnd);
+                        let is_back_edge_with_successors = to <= index && to_node.edges > 0;
+                        // A fork's error exits depend on its branch ends, but have lower indices: make another pass.
+                        let is_branch_end = matches!(to_node.kind, NodeKind::BranchEnd);
+                        changed |= is_back_edge_with_successors || is_branch_end;
                     }
                     edge += 1;
                 }
@@ -227,8 +239,10 @@ impl<'a> Search<'a> {
 
     /// Returns the open effects after an edge, or `None` if the search does not follow it.
     const fn on_edge(&self, from: usize, edge: usize) -> Option<Open> {
-        let (to, on) = (self.definition.edges[edge].to as usize, self.definition.edges[edge].on);
-        let (kind, before) = (&self.definition.nodes[from].kind, self.open[from]);
+        let to = self.definition.edges[edge].to as usize;
+        let on = self.definition.edges[edge].on;
+        let kind = &self.definition.nodes[from].kind;
+        let before = self.open[from];
         let after = match kind {
             _ if matches!(on, On::Refused) && !kind.can_be_refused() => None,
             NodeKind::Step(contract) | NodeKind::Child { contract, .. } => self.after_call(from, contract, on),
@@ -263,7 +277,8 @@ impl<'a> Search<'a> {
     }
 
     const fn after_call(&self, call: usize, contract: &StepContract, on: On) -> Option<Open> {
-        let (kind, mut open) = (&self.definition.nodes[call].kind, self.open[call]);
+        let kind = &self.definition.nodes[call].kind;
+        let mut open = self.open[call];
         let is_counted = match self.mode {
             Mode::Turn if contract.is_irreversible() => {
                 return if matches!(on, On::Done) || contract.retriable { None } else { Some(open) };
@@ -287,8 +302,10 @@ impl<'a> Search<'a> {
     /// Returns the open effects after a join: those made by any branch, and earlier effects that no branch has undone.
     const fn joined(&self, end: usize, joined: usize) -> Option<Open> {
         let Some(fork) = self.layout.scope_of(end) else { return Some(self.open[end]) };
-        let (inside, mut ends) = (self.layout.inside(fork), self.layout.ends_of(fork));
-        let (mut made, mut earlier) = (Open::NONE, self.open[end].without(inside));
+        let inside = self.layout.inside(fork);
+        let mut ends = self.layout.ends_of(fork);
+        let mut made = Open::NONE;
+        let mut earlier = self.open[end].without(inside);
         while let Some(other) = ends.pop() {
             if self.definition.successors(other, Follow::Possible).has(joined) {
                 if !self.reached.has(other) {

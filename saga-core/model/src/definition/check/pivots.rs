@@ -1,5 +1,7 @@
 //! Finds the nodes at which an irreversible step may have completed, earlier on the path or in a concurrent branch.
 //!
+//! Such a step is the *pivot*: after it, the run can no longer be undone, so the body must not fail.
+//!
 //! The order `compensable* pivot? retriable*` is from Mehrotra, Rastogi, Korth, Silberschatz, "A transaction model for
 //! multidatabase systems", ICDCS 1992. Among branches, whichever irreversible call comes first is the pivot.
 
@@ -7,6 +9,7 @@ use super::layout::Layout;
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, On, Returned};
 
+/// No path reaches the node.
 const UNREACHED: u16 = u16::MAX;
 /// The node is reached, and no pivot may have completed.
 const NO_PIVOT: u16 = u16::MAX - 1;
@@ -24,53 +27,66 @@ pub(super) struct Pivots {
 impl Pivots {
     /// Iterates to a fixed point. One pass is enough unless the definition has a back edge.
     pub(super) const fn of(definition: &Definition, layout: &Layout) -> Pivots {
-        let (nodes, edges, count) = (definition.nodes, definition.edges, definition.nodes.len());
+        let nodes = definition.nodes;
+        let edges = definition.edges;
+        let count = definition.nodes.len();
         let mut pivots = Pivots {
             before: [UNREACHED; LONGEST_BODY],
             concurrent: [NO_PIVOT; LONGEST_BODY],
             refused_too_late: NodeSet::NONE,
         };
         let mut refusals = Refusals { failing: None, evaluated: NodeSet::NONE, too_late: NodeSet::NONE };
-        // For each node, the fork that also contains a concurrent pivot. Its error exits count as after that pivot.
-        let exits_of = pivots.mark_branches(definition, layout, &mut refusals);
+        let shared_forks = pivots.mark_branches(definition, layout, &mut refusals);
         pivots.before[0] = NO_PIVOT;
         let mut changed = true;
         while changed {
             changed = false;
             let mut index = 0;
             while index < count {
-                let (node, before) = (&nodes[index], pivots.before[index]);
-                // The pivot that the node passes on along its `Refused` edges, and along its other edges.
-                let [refused, otherwise] = match node.kind {
-                    _ if before == UNREACHED => [UNREACHED; 2],
-                    NodeKind::Step(contract) | NodeKind::Child { contract, .. } => [
+                let node = &nodes[index];
+                let before = pivots.before[index];
+
+                // Determine the pivot that the node passes on along its `Refused` edges, and along its other edges.
+                let mut if_refused = before;
+                let mut otherwise = before;
+                match node.kind {
+                    _ if before == UNREACHED => {}
+                    NodeKind::Step(contract) | NodeKind::Child { contract, .. } => {
                         if contract.retriable {
-                            UNREACHED
-                        } else if before == NO_PIVOT || refusals.is_too_late(definition, index) {
+                            // A `retriable` call is never refused.
+                            if_refused = UNREACHED;
+                        } else if before != NO_PIVOT && refusals.is_too_late(definition, index) {
                             // The call itself is reported, so suppress follow-up errors.
-                            NO_PIVOT
-                        } else {
-                            before
-                        },
-                        if before == NO_PIVOT && contract.is_irreversible() { index as u16 } else { before },
-                    ],
+                            if_refused = NO_PIVOT;
+                        }
+                        if before == NO_PIVOT && contract.is_irreversible() {
+                            otherwise = index as u16;
+                        }
+                    }
                     // An undo after a pivot is an error itself, so suppress follow-up errors on its `Err` path.
-                    NodeKind::Value(_) if node.kind.undoes().is_some() => [NO_PIVOT, before],
-                    _ => [before, before],
-                };
+                    NodeKind::Value(_) if node.kind.undoes().is_some() => if_refused = NO_PIVOT,
+                    _ => {}
+                }
+
+                let shared_fork = shared_forks[index];
+                let is_beside_a_pivot = shared_fork != NO_PIVOT;
                 let mut edge = node.first as usize;
                 while edge < (node.first + node.edges) as usize {
                     let to = edges[edge].to as usize;
-                    let mut after = if matches!(edges[edge].on, On::Refused) { refused } else { otherwise };
+                    let mut after = if matches!(edges[edge].on, On::Refused) { if_refused } else { otherwise };
+                    // If this branch fails, the pivot in the other branch may have completed. An error exit of the fork
+                    // therefore counts as after that pivot.
                     if after == NO_PIVOT
-                        && exits_of[index] != NO_PIVOT
-                        && layout.is_error_exit(definition, exits_of[index] as usize, index, to)
+                        && is_beside_a_pivot
+                        && layout.is_error_exit(definition, shared_fork as usize, index, to)
                     {
                         after = pivots.concurrent[index];
                     }
                     // Lower values win: a pivot's index replaces `NO_PIVOT`, and `NO_PIVOT` replaces `UNREACHED`.
-                    if pivots.before[to] >= NO_PIVOT && after < pivots.before[to] {
+                    let has_a_pivot = pivots.before[to] < NO_PIVOT;
+                    if !has_a_pivot && after < pivots.before[to] {
                         pivots.before[to] = after;
+                        // This pass has already visited the target of a back edge, so its successors need another.
                         changed |= to <= index && nodes[to].edges > 0;
                     }
                     edge += 1;
@@ -90,11 +106,13 @@ impl Pivots {
         layout: &Layout,
         refusals: &mut Refusals,
     ) -> [u16; LONGEST_BODY] {
-        let (mut shared, mut marked) = ([NO_PIVOT; LONGEST_BODY], NodeSet::NONE);
+        let mut shared_forks = [NO_PIVOT; LONGEST_BODY];
+        let mut marked = NodeSet::NONE;
         // Another rule rejects a pivot in a race.
         let mut forks = layout.forks.without(layout.races);
         while let Some(fork) = forks.pop() {
-            let (mut pivots, before) = (layout.pivots.and(layout.inside(fork)), marked);
+            let marked_before = marked;
+            let mut pivots = layout.pivots.and(layout.inside(fork));
             while let Some(pivot) = pivots.pop() {
                 // A branch may also fail before its first node.
                 let mut others = layout.other_branches(fork, pivot).with(fork).without(marked);
@@ -102,18 +120,19 @@ impl Pivots {
                 while let Some(other) = others.pop() {
                     self.concurrent[other] = pivot as u16;
                     if definition.nodes[other].kind.can_be_refused() {
+                        // Records the answer in `refusals.too_late`.
                         refusals.is_too_late(definition, other);
                     }
                 }
             }
-            let mut new = marked.without(before);
+            let mut newly_marked = marked.without(marked_before);
             if !refusals.too_late.meets(layout.inside(fork)) {
-                while let Some(node) = new.pop() {
-                    shared[node] = fork as u16;
+                while let Some(node) = newly_marked.pop() {
+                    shared_forks[node] = fork as u16;
                 }
             }
         }
-        shared
+        shared_forks
     }
 
     pub(super) const fn is_reached(&self, node: usize) -> bool {
@@ -158,7 +177,8 @@ impl Refusals {
     }
 
     const fn causes_an_error(&mut self, definition: &Definition, call: usize) -> bool {
-        let (refused, done) = (definition.successors(call, Follow::Refused), definition.successors(call, Follow::Done));
+        let refused = definition.successors(call, Follow::Refused);
+        let done = definition.successors(call, Follow::Done);
         if done.covers(refused) {
             return false;
         }
@@ -175,7 +195,7 @@ impl Refusals {
         }
         // If the body returns the same error when the call completes, the `return` is reported instead of the call.
         let stop = NodeSet::ALL.without(failing).with(call);
-        let anyway = definition.reach(done, stop, Follow::Done);
-        !anyway.covers(definition.reach(refused, stop, Follow::Done).and(errors))
+        let reached_if_done = definition.reach(done, stop, Follow::Done);
+        !reached_if_done.covers(definition.reach(refused, stop, Follow::Done).and(errors))
     }
 }

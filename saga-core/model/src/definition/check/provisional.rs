@@ -84,7 +84,8 @@ impl Checked {
 
     /// Returns the calls after which `keeps(..)` allows the step's effects, or `None` if it always allows them.
     const fn conditions(&self, step: &str) -> Option<NodeSet> {
-        let (mut calls, mut keeps) = (NodeSet::NONE, self.keeps);
+        let mut calls = NodeSet::NONE;
+        let mut keeps = self.keeps;
         while let [keep, others @ ..] = keeps {
             match keep.condition {
                 _ if !same_text(keep.step, step) => {}
@@ -101,7 +102,9 @@ impl Checked {
 
     /// Returns the nodes that may consume or undo an effect of the call's step.
     pub(super) const fn settling(&self, call: usize) -> NodeSet {
-        let (definition, layout, mut found) = (self.definition, &self.analysis.layout, NodeSet::NONE);
+        let definition = self.definition;
+        let layout = &self.analysis.layout;
+        let mut found = NodeSet::NONE;
         let NodeKind::Step(step) = definition.nodes[call].kind else { return found };
         let mut nodes = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Value(_));
         while let Some(node) = nodes.pop() {
@@ -122,39 +125,37 @@ impl Checked {
     }
 
     const fn leak(&self, call: usize) -> Option<Leak> {
-        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let definition = self.definition;
+        let layout = &self.analysis.layout;
         let Some(conditions) = self.conditions(definition.name_at(call)) else { return None };
         let may_lose = !layout.concurrent_with(call, layout.races).is_empty();
         let is_allowed = definition.after(conditions, Follow::Done).has(call);
         if may_lose || is_allowed || !self.analysis.pivots.is_reached(call) {
             return None;
         }
-        let (settling, later) =
-            (self.settling(call).or(conditions), definition.after(NodeSet::one(call), Follow::Done));
+        let settling = self.settling(call).or(conditions);
+        let later = definition.after(NodeSet::one(call), Follow::Done);
         // Some node can settle the effect, so only a path that skips all such nodes leaks it.
         if later.or(layout.concurrent_with(call, layout.forks)).meets(settling) {
             return self.skipping_path(call, later, settling);
         }
         // No node settles it. It leaks if the body can succeed without a failed `undo_on_error!` block on the way.
-        let (mut marks, mut failed_blocks) = (nodes_where!(definition, NodeKind::Value(_)), NodeSet::NONE);
+        let mut marks = nodes_where!(definition, NodeKind::Value(_));
+        let mut failed_blocks = NodeSet::NONE;
         while let Some(mark) = marks.pop() {
             if failed_block(layout, mark).is_some() {
                 failed_blocks = failed_blocks.with(mark);
             }
         }
-        let standing = definition.reach(definition.successors(call, Follow::Done), failed_blocks, Follow::Possible);
-        if standing.meets(nodes_where!(definition, Return(Returned::Ok | Returned::Either)))
-            && !self.is_optional_in_a_part(call)
-        {
-            Some(Leak::Always)
-        } else {
-            None
-        }
+        let with_effect = definition.reach(definition.successors(call, Follow::Done), failed_blocks, Follow::Possible);
+        let can_succeed = with_effect.meets(nodes_where!(definition, Return(Returned::Ok | Returned::Either)));
+        if can_succeed && !self.is_optional_in_a_part(call) { Some(Leak::Always) } else { None }
     }
 
     /// Finds a path from the call to `Ok` that has none of the `settling` nodes. `later` has the nodes after the call.
     const fn skipping_path(&self, call: usize, later: NodeSet, settling: NodeSet) -> Option<Leak> {
-        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let definition = self.definition;
+        let layout = &self.analysis.layout;
         let mut involved = settling.with(call);
         if involved.len() > MAX_CALLS || layout.hidden.has(layout.step_at(call)) {
             return None;
@@ -186,11 +187,11 @@ impl Checked {
                 if !refused.is_empty() && succeeding.covers(refused) {
                     return Some(Leak::Refusal(node));
                 }
-            } else if definition
-                .successors(node, if node == call { Follow::Done } else { Follow::Possible })
-                .meets(succeeding)
-                && !self.depends_on_arguments(node)
-            {
+                continue;
+            }
+            // The call leaves an effect only if it completes.
+            let follow = if node == call { Follow::Done } else { Follow::Possible };
+            if definition.successors(node, follow).meets(succeeding) && !self.depends_on_arguments(node) {
                 return Some(Leak::After(node));
             }
         }
@@ -212,7 +213,8 @@ impl Checked {
     }
 
     const fn is_optional_in_a_part(&self, call: usize) -> bool {
-        let (definition, part) = (self.definition, self.part_around(call));
+        let definition = self.definition;
+        let part = self.part_around(call);
         matches!(part.first(), Some(first) if definition.reach(NodeSet::one(first), NodeSet::one(call), Follow::Done).meets(nodes_where!(definition, Return(Returned::Ok))))
     }
 
@@ -224,9 +226,12 @@ impl Checked {
     }
 
     const fn leak_message(&self, call: usize, leak: Leak, lines: &[u32]) -> Text {
-        let (definition, pivots) = (self.definition, self.analysis.layout.pivots);
-        let (name, is_child) = (definition.name_at(call), self.is_child(call));
-        let (mut conditions, mut keeps) = (Text::of(&[]), self.keeps);
+        let definition = self.definition;
+        let pivots = self.analysis.layout.pivots;
+        let name = definition.name_at(call);
+        let is_child = self.is_child(call);
+        let mut conditions = Text::of(&[]);
+        let mut keeps = self.keeps;
         while let [keep, others @ ..] = keeps {
             if let Some(condition) = keep.condition
                 && same_text(keep.step, name)

@@ -7,10 +7,15 @@ use crate::definition::const_str::{same_text, starts_with};
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, On};
 
-/// For each node, the steps that some path to it has not completed. A step is identified by the node of its first call.
-/// The second field has the steps that stand in for each other, because one requirement has them as alternatives.
-pub(super) struct Missing([NodeSet; LONGEST_BODY], NodeSet);
+/// The steps that may not have completed at each node. A step is identified by the node of its first call.
+pub(super) struct Missing {
+    /// For each node, the steps that some path to it has not completed.
+    at: [NodeSet; LONGEST_BODY],
+    /// The steps that stand in for each other, because one requirement has them as alternatives.
+    alternatives: NodeSet,
+}
 
+/// The reason why a required step may not have completed.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Cause {
     NeverCalled,
@@ -45,28 +50,31 @@ impl Missing {
         alternatives: NodeSet,
         mut undos: NodeSet,
     ) -> Missing {
-        let (nodes, count) = (definition.nodes, definition.nodes.len());
+        let nodes = definition.nodes;
+        let count = definition.nodes.len();
         // First mark where steps become missing: all of them at the start, and the undone ones at each `undo`.
         let mut missing = [NodeSet::NONE; LONGEST_BODY];
         missing[0] = NodeSet::ALL;
         while let Some(undo) = undos.pop() {
             if pivots.is_reached(undo) {
                 // An undone step counts as missing again, also in sibling branches, which may run after the undo.
-                let (undone, mut scope, mut nodes) = (undone_at(definition, layout, undo), undo, NodeSet::one(undo));
+                let undone = undone_at(definition, layout, undo);
+                let mut affected = NodeSet::one(undo);
+                let mut scope = undo;
                 while let Some(outer) = layout.scope_of(scope) {
                     if layout.forks.has(outer) && !layout.per_item.has(outer) {
                         let others = layout.other_branches(outer, undo);
-                        nodes = nodes.or(definition.successors(outer, Follow::Possible).and(others));
+                        affected = affected.or(definition.successors(outer, Follow::Possible).and(others));
                     }
                     scope = outer;
                 }
-                while let Some(node) = nodes.pop() {
+                while let Some(node) = affected.pop() {
                     missing[node] = missing[node].or(undone);
                 }
             }
         }
         // Then propagate the sets along the edges, until nothing changes.
-        let mut missing = Missing(missing, alternatives);
+        let mut missing = Missing { at: missing, alternatives };
         let mut changed = true;
         while changed {
             changed = false;
@@ -76,8 +84,9 @@ impl Missing {
                 while edge < (nodes[index].first + nodes[index].edges) as usize {
                     let to = definition.edges[edge].to as usize;
                     let after = missing.on_edge(definition, layout, index, edge);
-                    if !missing.0[to].covers(after) {
-                        missing.0[to] = missing.0[to].or(after);
+                    if !missing.at[to].covers(after) {
+                        missing.at[to] = missing.at[to].or(after);
+                        // This pass has already visited the target of a back edge, so its successors need another.
                         changed |= to <= index && nodes[to].edges > 0;
                     }
                     edge += 1;
@@ -90,21 +99,23 @@ impl Missing {
 
     /// Returns the steps that are still missing after this edge.
     const fn on_edge(&self, definition: &Definition, layout: &Layout, from: usize, edge: usize) -> NodeSet {
-        let (edge, before) = (&definition.edges[edge], self.0[from]);
+        let edge = &definition.edges[edge];
+        let before = self.at[from];
         match (&definition.nodes[from].kind, edge.on) {
             (NodeKind::Step(contract) | NodeKind::Child { contract, .. }, On::Refused) if contract.retriable => {
                 NodeSet::NONE
             }
             (NodeKind::Step(_) | NodeKind::Child { .. }, On::Done) => {
                 let step = layout.step_at(from);
-                before.without(if self.1.has(step) { self.1 } else { NodeSet::one(step) })
+                before.without(if self.alternatives.has(step) { self.alternatives } else { NodeSet::one(step) })
             }
             // All branches have run, so it is enough that one of them completes a step.
             (NodeKind::BranchEnd, _) if let Some(fork) = layout.scope_of(from) => {
-                let (mut ends, mut in_all) = (layout.ends_of(fork), before);
+                let mut ends = layout.ends_of(fork);
+                let mut in_all = before;
                 while let Some(end) = ends.pop() {
                     if definition.successors(end, Follow::Possible).has(edge.to as usize) {
-                        in_all = in_all.and(self.0[end]);
+                        in_all = in_all.and(self.at[end]);
                     }
                 }
                 in_all
@@ -113,7 +124,7 @@ impl Missing {
                 if before.is_empty() {
                     before
                 } else {
-                    before.or(self.0[block])
+                    before.or(self.at[block])
                 }
             }
             _ => before,
@@ -131,19 +142,24 @@ impl Missing {
         let Some(contract) = definition.nodes[call].kind.contract() else { return None };
         let mut number = 0;
         while let Some(mut alternatives) = contract.requirement(number) {
-            let (mut steps, mut is_missing) = (NodeSet::NONE, !self.0[call].is_empty());
+            let mut steps = NodeSet::NONE;
+            let mut may_be_unmet = !self.at[call].is_empty();
             while let [required, others @ ..] = alternatives {
                 if let Some(step) = layout.find_step(definition, call, *required) {
                     steps = steps.with(step);
                 }
                 // An empty name is not a step, which is already reported at the `requires(..)`.
-                (is_missing, alternatives) = (is_missing && !required.name.is_empty(), others);
+                may_be_unmet = may_be_unmet && !required.name.is_empty();
+                alternatives = others;
             }
-            let is_missing = is_missing
-                && self.0[call].covers(steps)
-                && (steps.len() < 2 || self.of_all(definition, layout, pivots, steps).0[call].meets(steps));
-            if is_missing {
-                return Some(number);
+            let each_is_missing_on_some_path = may_be_unmet && self.at[call].covers(steps);
+            if each_is_missing_on_some_path {
+                // With `if x { a } else { b }`, both `a` and `b` are missing on some path, yet no path lacks both.
+                let one_path_lacks_all =
+                    steps.len() < 2 || self.of_all(definition, layout, pivots, steps).at[call].meets(steps);
+                if one_path_lacks_all {
+                    return Some(number);
+                }
             }
             number += 1;
         }
@@ -152,17 +168,18 @@ impl Missing {
 
     /// Repeats the analysis for a requirement's alternatives. An undo is harmless while another of them has an effect.
     const fn of_all(&self, definition: &Definition, layout: &Layout, pivots: &Pivots, steps: NodeSet) -> Missing {
-        let (mut rest, mut harmful) = (undos(definition), NodeSet::NONE);
+        let mut rest = undos(definition);
+        let mut harmful = NodeSet::NONE;
         while let Some(undo) = rest.pop() {
-            if self.0[undo].covers(steps) {
+            if self.at[undo].covers(steps) {
                 harmful = harmful.with(undo);
             }
         }
         Missing::with_alternatives(definition, layout, pivots, steps, harmful)
     }
 
-    /// Returns why the step `id` is missing at `target`. Walks back along the paths that lack the step, to the nearest
-    /// node that explains its absence. Also returns the node to show: that one, or else a call of the step.
+    /// Returns why the step `id` is missing at `target`, and the node to show in the message. That is the node that
+    /// explains the step's absence, or else a call of the step.
     pub(super) const fn cause(
         &self,
         definition: &Definition,
@@ -171,61 +188,30 @@ impl Missing {
         id: StepName,
     ) -> (Cause, usize) {
         let Some(step) = layout.find_step(definition, target, id) else {
-            let children = nodes_where!(definition, NodeKind::Child { definition: child, .. } if calls(child, id));
+            let children = nodes_where!(definition, NodeKind::Child { definition: child, .. } if calls_step(child, id));
             return match children.first() {
                 Some(child) => (Cause::InChild(definition.name_at(child)), child),
                 None => (Cause::NeverCalled, target),
             };
         };
         let all = NodeSet::range(0, definition.nodes.len() - 1);
-        let (calls, concurrent) =
-            (layout.calls_of(NodeSet::one(step), all), layout.concurrent_with(target, layout.forks));
+        let calls = layout.calls_of(NodeSet::one(step), all);
+        let concurrent = layout.concurrent_with(target, layout.forks);
         let before = definition.leading_to(NodeSet::one(target), NodeSet::range(0, target), Follow::Possible);
         if !before.meets(calls) {
             let is_in_another_branch =
                 concurrent.meets(calls.without(NodeSet::one(target))) && !is_in_own_branch(layout, target, calls);
             return (if is_in_another_branch { Cause::InAnotherBranch } else { Cause::CalledLater }, step);
         }
-        // A call of the step precedes `target`, so walk back to the node at which a path avoids it or loses its effect.
-        let leading = definition.leading_to(calls, all.without(NodeSet::one(target)), Follow::Possible);
-        let (mut on_a_path, mut node, mut cause) = (NodeSet::one(target), target, (Cause::BranchFailed, step));
-        while node > 0 {
-            node -= 1;
-            if !self.leads_without(definition, layout, node, on_a_path, step) {
-                continue;
-            }
-            on_a_path = on_a_path.with(node);
-            match &definition.nodes[node].kind {
-                _ if calls.has(node) && fails_a_fork(definition, layout, node, target) => {
-                    return (Cause::BranchFailed, node);
-                }
-                _ if calls.has(node) => return (Cause::Refused, node),
-                kind @ NodeKind::Value(name)
-                    if kind.undoes().is_some() && undone_at(definition, layout, node).has(step) =>
-                {
-                    let is_known = !same_text(name, NodeKind::UNKNOWN_STEP) || layout.noted_step(node).is_some();
-                    return (if is_known { Cause::Undone } else { Cause::PerhapsUndone }, node);
-                }
-                NodeKind::Value(_) if failed_block(layout, node).is_some() => return (Cause::BlockFailed, step),
-                _ if !leading.has(node) => {}
-                NodeKind::Fork if layout.races.has(node) && !layout.per_item.has(node) => {
-                    return (Cause::RaceLost, step);
-                }
-                NodeKind::Fork if layout.per_item.has(node) => return (Cause::NoItems, step),
-                NodeKind::Fork => return (Cause::BranchFailed, step),
-                NodeKind::Branch(head) if is_loop(head) => return (Cause::Loop(head), node),
-                // A loop that runs at least once ends at the last node of its body.
-                NodeKind::Sleep | NodeKind::Signal { .. } | NodeKind::Step(_)
-                    if let Some(next) = definition.successors(node, Follow::Done).first()
-                        && next < node
-                        && let NodeKind::Branch(head) = definition.nodes[next].kind =>
-                {
-                    return (Cause::Loop(head), next);
-                }
-                _ => return (Cause::Condition, node),
-            }
+
+        // A call of the step precedes `target`, so a path may avoid that call or lose its effect.
+        let leading_to_a_call = definition.leading_to(calls, all.without(NodeSet::one(target)), Follow::Possible);
+        if let Some(cause) = self.cause_on_a_path(definition, layout, target, step, calls, leading_to_a_call) {
+            return cause;
         }
+
         // Every path from the start completes the step, so it was undone in another branch or an earlier iteration.
+        let mut cause = (Cause::BranchFailed, step);
         let mut undos = undos(definition);
         while let Some(undo) = undos.pop() {
             if undone_at(definition, layout, undo).has(step) {
@@ -233,6 +219,58 @@ impl Missing {
             }
         }
         cause
+    }
+
+    /// Walks back from `target` along the paths that lack `step`, to the nearest node that explains its absence.
+    /// `calls` are the calls of that step.
+    const fn cause_on_a_path(
+        &self,
+        definition: &Definition,
+        layout: &Layout,
+        target: usize,
+        step: usize,
+        calls: NodeSet,
+        leading_to_a_call: NodeSet,
+    ) -> Option<(Cause, usize)> {
+        let mut on_a_path = NodeSet::one(target);
+        let mut node = target;
+        while node > 0 {
+            node -= 1;
+            if !self.leads_without(definition, layout, node, on_a_path, step) {
+                continue;
+            }
+            on_a_path = on_a_path.with(node);
+            let cause = match &definition.nodes[node].kind {
+                // The path calls the step, but the call is refused or its effect is undone.
+                _ if calls.has(node) && fails_a_fork(definition, layout, node, target) => (Cause::BranchFailed, node),
+                _ if calls.has(node) => (Cause::Refused, node),
+                kind @ NodeKind::Value(name)
+                    if kind.undoes().is_some() && undone_at(definition, layout, node).has(step) =>
+                {
+                    let is_known = !same_text(name, NodeKind::UNKNOWN_STEP) || layout.noted_step(node).is_some();
+                    (if is_known { Cause::Undone } else { Cause::PerhapsUndone }, node)
+                }
+                NodeKind::Value(_) if failed_block(layout, node).is_some() => (Cause::BlockFailed, step),
+                // No call of the step can follow this node, so the path has avoided the step earlier.
+                _ if !leading_to_a_call.has(node) => continue,
+                // A call of the step can follow this node, but the path goes another way.
+                NodeKind::Fork if layout.races.has(node) && !layout.per_item.has(node) => (Cause::RaceLost, step),
+                NodeKind::Fork if layout.per_item.has(node) => (Cause::NoItems, step),
+                NodeKind::Fork => (Cause::BranchFailed, step),
+                NodeKind::Branch(head) if is_loop(head) => (Cause::Loop(head), node),
+                // A loop that runs at least once ends at the last node of its body.
+                NodeKind::Sleep | NodeKind::Signal { .. } | NodeKind::Step(_)
+                    if let Some(next) = definition.successors(node, Follow::Done).first()
+                        && next < node
+                        && let NodeKind::Branch(head) = definition.nodes[next].kind =>
+                {
+                    (Cause::Loop(head), next)
+                }
+                _ => (Cause::Condition, node),
+            };
+            return Some(cause);
+        }
+        None
     }
 
     /// Returns whether `from` has an edge to one of `to` on which the step is still missing.
@@ -258,9 +296,9 @@ impl Missing {
 
 /// Returns whether a refusal of the call fails its enclosing fork, and `target` is outside that fork.
 const fn fails_a_fork(definition: &Definition, layout: &Layout, call: usize, target: usize) -> bool {
-    matches!(layout.scope_of(call), Some(fork) if layout.forks.has(fork)
-        && !layout.contains(fork, target)
-        && !definition.successors(call, Follow::Refused).meets(layout.inside(fork)))
+    let Some(scope) = layout.scope_of(call) else { return false };
+    let is_fork_without_target = layout.forks.has(scope) && !layout.contains(scope, target);
+    is_fork_without_target && !definition.successors(call, Follow::Refused).meets(layout.inside(scope))
 }
 
 /// Returns whether the calls are concurrent with `target` only because its own branch runs once for each item.
@@ -300,20 +338,30 @@ const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> Nod
 
 /// Returns whether the step gets a second effect on each path to the `undo`, as in a change of seats.
 const fn is_replaced(definition: &Definition, layout: &Layout, undo: usize, step: usize) -> bool {
-    let (mut earlier, mut latest) = (layout.calls_of(NodeSet::one(step), NodeSet::range(0, undo)), None);
-    let mut others = NodeSet::NONE;
-    while let Some(call) = earlier.pop() {
-        if earlier.is_empty() {
+    // Separate the step's latest call before the `undo` from its earlier calls.
+    let mut calls = layout.calls_of(NodeSet::one(step), NodeSet::range(0, undo));
+    let mut latest = None;
+    let mut earlier = NodeSet::NONE;
+    while let Some(call) = calls.pop() {
+        if calls.is_empty() {
             latest = Some(call);
         } else {
-            others = others.with(call);
+            earlier = earlier.with(call);
         }
     }
-    let (Some(latest), false) = (latest, others.is_empty()) else { return false };
-    let (undos, refused) = (undos(definition), definition.successors(latest, Follow::Refused));
-    !undos.meets(NodeSet::range(latest, undo - 1))
-        && definition.reach(others, undos, Follow::Done).has(latest)
-        && !definition.reach(others.or(refused), NodeSet::one(latest), Follow::Possible).has(undo)
+    let Some(latest) = latest else { return false };
+    if earlier.is_empty() {
+        return false;
+    }
+    let undos = undos(definition);
+    let if_refused = definition.successors(latest, Follow::Refused);
+    let has_another_undo_between = undos.meets(NodeSet::range(latest, undo - 1));
+    if has_another_undo_between {
+        return false;
+    }
+    let can_have_both_effects = definition.reach(earlier, undos, Follow::Done).has(latest);
+    // No path to the `undo` may bypass the latest call, or continue from its refusal.
+    can_have_both_effects && !definition.reach(earlier.or(if_refused), NodeSet::one(latest), Follow::Possible).has(undo)
 }
 
 /// Returns the step of an `undo` whose evidence the macro could not follow, if only one fits. The engine checks the rest.
@@ -333,6 +381,7 @@ const fn untracked_step(definition: &Definition, layout: &Layout, undo: usize) -
     }
 }
 
+/// Returns whether the step has a single call, which neither a loop nor a fork repeats.
 const fn has_one_effect(definition: &Definition, layout: &Layout, step: usize) -> bool {
     let calls = layout.calls_of(NodeSet::one(step), NodeSet::range(step, definition.nodes.len() - 1));
     calls.len() == 1
@@ -370,7 +419,7 @@ pub(super) const fn failed_block(layout: &Layout, node: usize) -> Option<usize> 
     }
 }
 
-const fn calls(definition: &Definition, id: StepName) -> bool {
+const fn calls_step(definition: &Definition, id: StepName) -> bool {
     !nodes_where!(definition, NodeKind::Step(step) if same_text(step.name, id.name)).is_empty()
 }
 

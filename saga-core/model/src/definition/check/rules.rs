@@ -55,9 +55,11 @@ impl Analysis {
         assert!(definition.nodes.len() <= LONGEST_BODY, "this saga body has more than 256 states\nhelp: split it");
         let mut layout = Layout::of(definition);
         layout.add_notes(definition, notes);
-        let (pivots, mut unmet) = (Pivots::of(definition, &layout), [MET; LONGEST_BODY]);
+        let pivots = Pivots::of(definition, &layout);
+        let mut unmet = [MET; LONGEST_BODY];
         if layout.has_requirements {
-            let (missing, mut node) = (Missing::of(definition, &layout, &pivots), 0);
+            let missing = Missing::of(definition, &layout, &pivots);
+            let mut node = 0;
             while node < definition.nodes.len() {
                 if let Some(requirement) = missing.unmet(definition, &layout, &pivots, node) {
                     unmet[node] = requirement as u16;

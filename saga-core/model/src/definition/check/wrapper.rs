@@ -13,7 +13,8 @@ impl StepContract {
     #[doc(hidden)]
     #[track_caller]
     pub const fn check_wrapper(&self, outline: &'static str, wrapped: &StepContract, requirements: &[Requirement<'_>]) {
-        let (mut ours, mut theirs) = (StepContract::read(outline).inputs, wrapped.inputs);
+        let mut ours = StepContract::read(outline).inputs;
+        let mut theirs = wrapped.inputs;
         while let (Some(own), Some(expected)) = (ours.split_first(), theirs.split_first()) {
             if !same_text(own.0, expected.0) {
                 Text::of(&["`", wrapped.name, "` has the input `", expected.0, "` in place of `", own.0])
@@ -55,7 +56,8 @@ const fn is_implied(required: &[StepName], requirements: &[Requirement<'_>]) -> 
 }
 
 const fn stands_for_any(step: &Chain<StepName>, required: &[StepName]) -> bool {
-    let (own, mut candidates) = (step.here[0], required);
+    let own = step.here[0];
+    let mut candidates = required;
     while let [other, rest @ ..] = candidates {
         if same_text(own.name, other.name) && same_text(own.module, other.module) {
             return true;

@@ -41,7 +41,8 @@ impl Checked {
             while let Some(node) = returns.pop() {
                 failing = failing.with(first + node);
             }
-            let (mut next, mut handlers) = (written.successors(index, Follow::Refused), NodeSet::NONE);
+            let mut next = written.successors(index, Follow::Refused);
+            let mut handlers = NodeSet::NONE;
             while let Some(node) = next.pop() {
                 handlers = handlers.with(offsets.first(node));
             }
@@ -50,7 +51,8 @@ impl Checked {
         if !layout.forks.has(first) {
             return None;
         }
-        let (last, mut end) = (layout.last_of(first), layout.last_of(first));
+        let last = layout.last_of(first);
+        let mut end = layout.last_of(first);
         while matches!(self.definition.nodes[end].kind, NodeKind::Joined) {
             end -= 1;
         }
@@ -62,11 +64,12 @@ impl Checked {
     /// of its steps has completed, although a later step in the block can be refused.
     pub const fn never_undoes(&self, index: usize) -> bool {
         let block = self.node_range(index).0;
-        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let definition = self.definition;
+        let layout = &self.analysis.layout;
         let inside = layout.inside(block);
         let refusable = nodes_where!(definition, kind if kind.can_be_refused() && kind.has_an_undo()).and(inside);
-        let (mut calls, mut has_later_refusal) =
-            (nodes_where!(definition, kind if kind.has_an_undo()).and(inside), false);
+        let mut calls = nodes_where!(definition, kind if kind.has_an_undo()).and(inside);
+        let mut has_later_refusal = false;
         while let Some(call) = calls.pop() {
             if layout.can_fail_after(definition, block, call) {
                 return false;
@@ -83,8 +86,11 @@ impl Checked {
     /// Returns whether the block at `index` can fail after undoing an effect from outside the block, and the saga may
     /// then continue. An `undo` counts only if the block has made no effect of its own before it.
     pub const fn undoes_an_outer_effect(&self, index: usize) -> bool {
-        let (definition, layout, block) = (self.definition, &self.analysis.layout, self.node_range(index).0);
-        let (inside, ends) = (layout.inside(block), nodes_where!(definition, NodeKind::Return(Returned::Ok)));
+        let definition = self.definition;
+        let layout = &self.analysis.layout;
+        let block = self.node_range(index).0;
+        let inside = layout.inside(block);
+        let ends = nodes_where!(definition, NodeKind::Return(Returned::Ok));
         let own = nodes_where!(definition, kind if kind.has_an_undo()).and(inside);
         let after_own_effect = definition.reach(own, NodeSet::ALL.without(inside), Follow::Possible);
         let mut undos = nodes_where!(definition, kind if kind.undoes().is_some()).and(inside).without(after_own_effect);
@@ -99,7 +105,8 @@ impl Checked {
     /// Returns whether `index` starts a detached saga with effects that this saga cannot undo, at a point where this
     /// saga may still fail or time out.
     pub const fn detaches_too_early(&self, index: usize) -> bool {
-        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let definition = self.definition;
+        let layout = &self.analysis.layout;
         let errors = nodes_where!(definition, NodeKind::Return(Returned::Err));
         // A saga that only reads and starts other sagas has nothing to leave half done.
         let compensable = nodes_where!(definition, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if call.is_compensable());
@@ -115,7 +122,11 @@ impl Checked {
                     && !compensable.is_empty()
                     && self.analysis.pivots.at(node).is_none();
                 let leaves_work_half_done = !compensable.is_empty() || later.meets(waits.or(layout.pivots));
-                if may_time_out || later.meets(errors) && leaves_work_half_done {
+                if may_time_out {
+                    return true;
+                }
+                let may_fail = later.meets(errors);
+                if may_fail && leaves_work_half_done {
                     return true;
                 }
             }

@@ -32,7 +32,8 @@ impl PartSummary {
         let calls =
             nodes_where!(part, NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. } | NodeKind::Sleep);
         let errors = nodes_where!(part, NodeKind::Return(Returned::Err | Returned::Either));
-        let (mut steps, mut longest_timeout) = (calls, 0);
+        let mut steps = calls;
+        let mut longest_timeout = 0;
         while let Some(node) = steps.pop() {
             if let NodeKind::Step(step) = part.nodes[node].kind
                 && Self::timeout_of(step) > longest_timeout

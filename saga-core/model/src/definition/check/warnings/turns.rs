@@ -11,7 +11,8 @@ use crate::definition::{NodeKind, Returned};
 impl Checked {
     /// Returns whether every turn starts an endless saga at `index`, before any read-only step or signal.
     pub const fn detaches_in_each_turn(&self, index: usize) -> bool {
-        let (definition, start) = (self.definition, NodeSet::one(0));
+        let definition = self.definition;
+        let start = NodeSet::one(0);
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
         let signals = nodes_where!(definition, NodeKind::Signal { .. });
         let observations = nodes_where!(definition, NodeKind::Step(step) if step.is_read_only()).or(signals);
@@ -28,7 +29,8 @@ impl Checked {
     /// Returns whether the turn that ends at `index` can busy-loop. It can only if it does not wait, and either the
     /// next turn gets the same input or the saga can never complete.
     pub const fn spins(&self, index: usize, has_same_input: bool) -> bool {
-        let (definition, end) = (self.definition, self.node_range(index).0);
+        let definition = self.definition;
+        let end = self.node_range(index).0;
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
         let can_complete = definition
             .reach(NodeSet::one(0), ends, Follow::Possible)
@@ -37,7 +39,8 @@ impl Checked {
         let children = nodes_where!(definition, kind @ NodeKind::Child { .. } if !kind.is_detached());
         let waits = waits.or(children);
         let after_a_wait = definition.after(waits, Follow::Possible);
-        let (start, end_itself) = (NodeSet::one(0), NodeSet::one(end));
+        let start = NodeSet::one(0);
+        let end_itself = NodeSet::one(end);
         // The body normally waits, but a refusal skips the wait, and the next turn gets the same input.
         let retries_at_once = has_same_input
             && definition.reach(start, waits, Follow::Possible).meets(end_itself)
@@ -45,7 +48,8 @@ impl Checked {
         if retries_at_once {
             return true;
         }
-        if after_a_wait.has(end) || can_complete && !has_same_input {
+        let may_progress_to_an_end = can_complete && !has_same_input;
+        if after_a_wait.has(end) || may_progress_to_an_end {
             return false;
         }
         // It is fine for a saga to wait only when it has found no work.
