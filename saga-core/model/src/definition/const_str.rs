@@ -5,7 +5,8 @@ pub(crate) const fn same_text(left: &str, right: &str) -> bool {
 }
 
 pub(super) const fn starts_with(text: &str, prefix: &str) -> bool {
-    let (mut text, mut prefix) = (text.as_bytes(), prefix.as_bytes());
+    let mut text = text.as_bytes();
+    let mut prefix = prefix.as_bytes();
     // Slice patterns avoid function calls, which dominate the cost of constant evaluation.
     loop {
         match (text, prefix) {

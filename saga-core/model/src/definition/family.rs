@@ -70,7 +70,8 @@ impl NodeKind {
             NodeKind::Step(step) => {
                 let is_harmless = step.is_compensable() || step.is_read_only() || step.may_be_left_unknown();
                 let lasting = if is_harmless { None } else { Some(Lasting::Step(step.name)) };
-                let (has_pivot, has_undo) = (step.is_irreversible(), step.is_compensable());
+                let has_pivot = step.is_irreversible();
+                let has_undo = step.is_compensable();
                 Family { has_pivot, lasting, has_approval: step.two_people, has_undo, starts_a_final_effect: false }
             }
             NodeKind::Child { contract, definition } if self.is_detached() => {
@@ -86,7 +87,8 @@ impl NodeKind {
 
 impl Definition {
     pub(crate) const fn family(&self) -> Family {
-        let (mut all, mut node) = (Family::NOTHING, 0);
+        let mut all = Family::NOTHING;
+        let mut node = 0;
         while node < self.nodes.len() {
             let call = if self.is_after_undo(node) { Family::NOTHING } else { self.nodes[node].kind.family() };
             all.has_pivot |= call.has_pivot;
@@ -129,8 +131,8 @@ impl Definition {
     pub fn staying_in_children(&self) -> BTreeSet<String> {
         let children = self.steps().into_iter().filter_map(|call| self.child(call.name));
         let of_child = |child: &Definition| {
-            let own = child.steps().into_iter().filter(|step| step.reversibility == Reversibility::Kept);
-            own.map(|step| step.name.to_owned()).chain(child.staying_in_children())
+            let kept_steps = child.steps().into_iter().filter(|step| step.reversibility == Reversibility::Kept);
+            kept_steps.map(|step| step.name.to_owned()).chain(child.staying_in_children())
         };
         children.flat_map(of_child).collect()
     }

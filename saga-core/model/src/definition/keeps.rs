@@ -41,7 +41,8 @@ impl Definition {
     }
 
     const fn only_name(&self, module: Option<&str>, function: &str) -> Option<&'static str> {
-        let (mut found, mut nodes) = (None, self.nodes);
+        let mut found = None;
+        let mut nodes = self.nodes;
         while let [node, others @ ..] = nodes {
             if let Some(contract) = node.kind.contract()
                 && let (path, declared) = contract.function()

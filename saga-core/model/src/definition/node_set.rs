@@ -123,7 +123,8 @@ impl NodeKind {
 impl Definition {
     pub(super) const fn successors(&self, node: usize, follow: Follow) -> NodeSet {
         let node = &self.nodes[node];
-        let (mut edge, mut next) = (node.first as usize, NodeSet::NONE);
+        let mut edge = node.first as usize;
+        let mut next = NodeSet::NONE;
         while edge < (node.first + node.edges) as usize {
             let is_followed = match (follow, self.edges[edge].on) {
                 (Follow::Done, On::Refused) | (Follow::Refused, On::Done) => false,
@@ -148,7 +149,8 @@ impl Definition {
 
     /// Returns `from` and all nodes that are reachable from it. Nodes in `stop` are included, but not expanded.
     pub(crate) const fn reach(&self, from: NodeSet, stop: NodeSet, follow: Follow) -> NodeSet {
-        let (mut reached, mut open) = (from, from.without(stop));
+        let mut reached = from;
+        let mut open = from.without(stop);
         while let Some(node) = open.pop() {
             let new = self.successors(node, follow).without(reached);
             (reached, open) = (reached.or(new), open.or(new.without(stop)));
@@ -158,7 +160,8 @@ impl Definition {
 
     /// Returns `to`, and all nodes of `within` that can reach it without leaving `within`.
     pub(super) const fn leading_to(&self, to: NodeSet, within: NodeSet, follow: Follow) -> NodeSet {
-        let (mut leading, mut changed) = (to, true);
+        let mut leading = to;
+        let mut changed = true;
         while changed {
             changed = false;
             let mut node = self.nodes.len();
@@ -181,7 +184,9 @@ impl Definition {
 /// Returns the nodes of a definition whose kind matches a pattern.
 macro_rules! nodes_where {
     ($definition:expr, $kind:pat $(if $guard:expr)?) => {{
-        let (mut found, mut node, count) = ($crate::definition::node_set::NodeSet::NONE, 0, $definition.nodes.len());
+        let mut found = $crate::definition::node_set::NodeSet::NONE;
+        let mut node = 0;
+        let count = $definition.nodes.len();
         while node < count {
             if matches!(&$definition.nodes[node].kind, $kind $(if $guard)?) {
                 found = found.with(node);

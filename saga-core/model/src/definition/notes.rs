@@ -38,7 +38,8 @@ pub enum Note {
 /// Returns the nodes that have a note of the given kind.
 macro_rules! noted {
     ($notes:expr, $kind:path) => {{
-        let (mut found, mut notes) = ($crate::definition::node_set::NodeSet::NONE, $notes);
+        let mut found = $crate::definition::node_set::NodeSet::NONE;
+        let mut notes = $notes;
         while let [note, others @ ..] = notes {
             if let $kind(node) = note {
                 found = found.with(*node as usize);
@@ -92,7 +93,9 @@ impl SinceCalls {
         if let Some((name, declared, calls)) = self.versioned {
             versions.append(&mut calls.part_versions());
             let version = calls.highest().map_or(declared, |highest| highest.max(declared));
-            versions.extend((version > 1).then(|| (name.to_owned(), version)));
+            if version > 1 {
+                versions.insert(name.to_owned(), version);
+            }
         }
         versions
     }
@@ -101,25 +104,36 @@ impl SinceCalls {
         self.own.iter().copied().chain(self.parts.iter().filter_map(SinceCalls::highest)).max()
     }
 
+    /// Returns the number of `since` calls with this version, in the body and its parts.
     const fn count(&self, version: u32) -> usize {
-        let (mut count, mut own, mut parts) = (0, self.own, self.parts);
-        while let [number, others @ ..] = own {
-            (count, own) = (count + (*number == version) as usize, others);
+        let mut count = 0;
+        let mut numbers = self.own;
+        let mut parts = self.parts;
+        while let [number, others @ ..] = numbers {
+            if *number == version {
+                count += 1;
+            }
+            numbers = others;
         }
         while let [part, others @ ..] = parts {
-            (count, parts) = (count + part.count(version), others);
+            count += part.count(version);
+            parts = others;
         }
         count
     }
 
     /// Returns whether calls were removed in this version.
     pub const fn removes_in(&self, version: u32) -> bool {
-        let (mut removes, mut own, mut parts) = (false, self.removing, self.parts);
-        while let [number, others @ ..] = own {
-            (removes, own) = (removes || *number == version, others);
+        let mut removes = false;
+        let mut numbers = self.removing;
+        let mut parts = self.parts;
+        while let [number, others @ ..] = numbers {
+            removes = removes || *number == version;
+            numbers = others;
         }
         while let [part, others @ ..] = parts {
-            (removes, parts) = (removes || part.removes_in(version), others);
+            removes = removes || part.removes_in(version);
+            parts = others;
         }
         removes
     }
@@ -127,12 +141,13 @@ impl SinceCalls {
     /// Returns whether one of these `since` calls is new, but its version is so low that it returns `true` for old
     /// runs. `all` holds the calls of the whole new saga, and `old` holds those of the continued version.
     pub const fn has_a_stale_one(&self, all: &SinceCalls, old: &SinceCalls, old_version: u32) -> bool {
-        let (mut own, mut parts) = (self.own, self.parts);
-        while let [number, others @ ..] = own {
+        let mut numbers = self.own;
+        let mut parts = self.parts;
+        while let [number, others @ ..] = numbers {
             if *number <= old_version && all.count(*number) > old.count(*number) {
                 return true;
             }
-            own = others;
+            numbers = others;
         }
         while let [part, others @ ..] = parts {
             if part.has_a_stale_one(all, old, old_version) {

@@ -137,7 +137,10 @@ pub const fn nodes<const N: usize>(
     let [.., text, _, mut labels, _] = fields(outline);
     let text = text.as_bytes();
     let mut nodes = [Node { kind: NodeKind::Start, first: 0, edges: 0 }; N];
-    let (mut position, mut wait, mut first, mut index) = (0, 0, 0, 0);
+    let mut position = 0;
+    let mut wait = 0;
+    let mut first = 0;
+    let mut index = 0;
     while index < N {
         let tag = text[position];
         position += 1;
@@ -195,7 +198,8 @@ pub const fn edges<const N: usize>(outline: &'static str) -> [Edge; N] {
     }
     let text = text.as_bytes();
     let mut edges = [Edge { to: 0, on: On::Any, label: "" }; N];
-    let (mut position, mut index) = (0, 0);
+    let mut position = 0;
+    let mut index = 0;
     while index < N {
         let (to, after) = number(text, position);
         let on = match text[after] {
@@ -226,7 +230,8 @@ const fn number(text: &[u8], mut position: usize) -> (u64, usize) {
 
 const fn count(text: &str, tag: u8) -> usize {
     let text = text.as_bytes();
-    let (mut count, mut index) = (0, 0);
+    let mut count = 0;
+    let mut index = 0;
     while index < text.len() {
         count += (text[index] == tag) as usize;
         index += 1;

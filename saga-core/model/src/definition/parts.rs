@@ -1,5 +1,5 @@
 //! Inlines each part's definition at its call, so that the ordering rules, the fingerprint and the diagram see a single
-//! graph. The definition before inlining is called the written definition.
+//! graph. A *part* is a `#[part]` function. The definition before inlining is called the *written* definition.
 //!
 //! The nodes stay in source order, which the rules about branches rely on.
 
@@ -37,7 +37,9 @@ pub(super) struct Offsets([u16; LONGEST_BODY + 1]);
 
 impl Offsets {
     pub(super) const fn of(written: &Definition) -> Offsets {
-        let (mut first, mut index, count) = ([0; LONGEST_BODY + 1], 0, written.nodes.len());
+        let mut first = [0; LONGEST_BODY + 1];
+        let mut index = 0;
+        let count = written.nodes.len();
         while index < count {
             let length = match written.part_at(index) {
                 Some(part) => part.nodes.len(),
@@ -97,7 +99,8 @@ impl Spliced {
     }
 
     const fn add_part(&mut self, written: &Definition, call: usize, part: &Definition) {
-        let (first, mut index) = (self.node_count as u16, 0);
+        let first = self.node_count as u16;
+        let mut index = 0;
         while index < part.nodes.len() {
             match part.nodes[index].kind {
                 NodeKind::Start => self.add_node(NodeKind::Branch(part.name)),
@@ -111,7 +114,8 @@ impl Spliced {
                 }
                 kind => self.add_node(kind),
             }
-            let (next, mut edge) = (part.next(index), 0);
+            let next = part.next(index);
+            let mut edge = 0;
             while edge < next.len() {
                 self.add_edge(Edge { to: first + next[edge].to, ..next[edge] });
                 edge += 1;
@@ -122,7 +126,8 @@ impl Spliced {
 
     /// Adds the outgoing edges of a written node. For a part's return node, adds only the edges that match `returned`.
     const fn add_edges(&mut self, written: &Definition, index: usize, returned: Option<Returned>) {
-        let (next, mut edge) = (written.next(index), 0);
+        let next = written.next(index);
+        let mut edge = 0;
         while edge < next.len() {
             let Edge { to, on, label } = next[edge];
             let to = self.offsets.0[to as usize];
@@ -167,59 +172,47 @@ impl SplicedNotes {
     /// Merges the notes. `of_parts` has the notes for each call of a part, in node order.
     pub const fn of(written: &Definition, mut own: &[Note], mut of_parts: &[&'static [Note]]) -> SplicedNotes {
         let mut spliced = SplicedNotes { notes: [Note::Incomplete; MAX_NOTES], count: 0 };
-        let offsets = Offsets::of(written);
-        let (mut of_node, mut index): ([&[Note]; LONGEST_BODY], _) = ([&[]; LONGEST_BODY], 0);
+        let mut body =
+            WrittenBody { definition: written, offsets: Offsets::of(written), part_notes: [&[]; LONGEST_BODY] };
+
+        // Add the notes of the parts first. The body's notes can refer to the evidence that a part returns.
+        let mut node = 0;
         while let [notes, others @ ..] = of_parts {
-            if written.part_at(index).is_some() {
-                of_node[index] = notes;
-                spliced.add_part_notes(notes, offsets.0[index]);
+            if written.part_at(node).is_some() {
+                body.part_notes[node] = notes;
+                spliced.add_part_notes(notes, body.offsets.0[node]);
                 of_parts = others;
             }
-            index += 1;
+            node += 1;
         }
+
+        // Then add the body's notes, with each written node translated to its index after inlining.
+        let inlined = &body.offsets.0;
         while let [note, others @ ..] = own {
             match *note {
-                Note::Settles { from, to, calls, all } => {
-                    let first = offsets.first(from as usize);
-                    let mut sources = match written.part_at(from as usize) {
-                        Some(part) => exits(written, from as usize, part, to as usize),
-                        None => NodeSet::one(0),
-                    };
-                    while let Some(source) = sources.pop() {
-                        let (from, to) = ((first + source) as u16, offsets.0[to as usize]);
-                        match calls {
-                            Calls::Of(_) => spliced.add(Note::Settles { from, to, calls, all }),
-                            _ => {
-                                let mut calls = calls_at(written, &offsets, &of_node, calls);
-                                while let Some(call) = calls.pop() {
-                                    spliced.add(Note::Settles { from, to, calls: Calls::At(call as u16), all });
-                                }
-                            }
-                        }
-                    }
-                }
+                Note::Settles { from, to, calls, all } => spliced.add_settles(&body, from, to, calls, all),
                 Note::Returns(calls, field) => {
-                    let mut calls = calls_at(written, &offsets, &of_node, calls);
+                    let mut calls = body.inlined_calls(calls);
                     while let Some(call) = calls.pop() {
                         spliced.add(Note::Returns(Calls::At(call as u16), field));
                     }
                 }
-                Note::Chooses(wait) => spliced.add(Note::Chooses(offsets.0[wait as usize])),
-                Note::Matches(wait) => spliced.add(Note::Matches(offsets.0[wait as usize])),
-                Note::Forever(wait) => spliced.add(Note::Forever(offsets.0[wait as usize])),
-                Note::Request(wait) => spliced.add(Note::Request(offsets.0[wait as usize])),
-                Note::FailsFast(fork) => spliced.add(Note::FailsFast(offsets.0[fork as usize])),
+                Note::Chooses(wait) => spliced.add(Note::Chooses(inlined[wait as usize])),
+                Note::Matches(wait) => spliced.add(Note::Matches(inlined[wait as usize])),
+                Note::Forever(wait) => spliced.add(Note::Forever(inlined[wait as usize])),
+                Note::Request(wait) => spliced.add(Note::Request(inlined[wait as usize])),
+                Note::FailsFast(fork) => spliced.add(Note::FailsFast(inlined[fork as usize])),
                 Note::Undoes(undo, calls) => {
-                    let calls = match calls_at(written, &offsets, &of_node, calls).first() {
+                    let calls = match body.inlined_calls(calls).first() {
                         Some(call) => Calls::At(call as u16),
                         None if matches!(calls, Calls::Of(_)) => calls,
                         None => Calls::Of(""),
                     };
-                    spliced.add(Note::Undoes(offsets.0[undo as usize], calls));
+                    spliced.add(Note::Undoes(inlined[undo as usize], calls));
                 }
                 Note::Hides(Calls::Of(_)) | Note::Keeps(_) | Note::Incomplete => spliced.add(*note),
                 Note::Hides(calls) => {
-                    let mut calls = calls_at(written, &offsets, &of_node, calls);
+                    let mut calls = body.inlined_calls(calls);
                     while let Some(call) = calls.pop() {
                         spliced.add(Note::Hides(Calls::At(call as u16)));
                     }
@@ -233,6 +226,29 @@ impl SplicedNotes {
     /// Returns the notes of the body and of all its parts.
     pub const fn notes(&'static self) -> &'static [Note] {
         self.notes.split_at(self.count).0
+    }
+
+    /// Adds a [`Note::Settles`] of the body. If its edge leaves a part, then inlining turns that edge into one for each
+    /// matching `return` of the part. Each of those edges gets a note for each of the calls.
+    const fn add_settles(&mut self, body: &WrittenBody<'_>, from: u16, to: u16, calls: Calls, all: bool) {
+        let first = body.offsets.0[from as usize] as usize;
+        // The nodes at which the inlined edges begin, counted from `first`.
+        let mut sources = match body.definition.part_at(from as usize) {
+            Some(part) => exits(body.definition, from as usize, part, to as usize),
+            None => NodeSet::one(0),
+        };
+        while let Some(source) = sources.pop() {
+            let from = (first + source) as u16;
+            let to = body.offsets.0[to as usize];
+            if matches!(calls, Calls::Of(_)) {
+                self.add(Note::Settles { from, to, calls, all });
+            } else {
+                let mut calls = body.inlined_calls(calls);
+                while let Some(call) = calls.pop() {
+                    self.add(Note::Settles { from, to, calls: Calls::At(call as u16), all });
+                }
+            }
+        }
     }
 
     /// Adds the notes of a part that begins at node `first`.
@@ -278,28 +294,39 @@ const fn exits(written: &Definition, call: usize, part: &Definition, to: usize) 
     }
 }
 
-/// Returns the inlined nodes of `calls`. `of_node` has the notes of the part that each written node calls.
-const fn calls_at(written: &Definition, offsets: &Offsets, of_node: &[&[Note]], calls: Calls) -> NodeSet {
-    let (call, field) = match calls {
-        Calls::At(call) => (call as usize, ""),
-        Calls::Field(call, field) => (call as usize, field),
-        Calls::Of(_) => return NodeSet::NONE,
-    };
-    // `Spliced` reports a definition that is too long.
-    if offsets.first(call + 1) > LONGEST_BODY {
-        return NodeSet::NONE;
-    }
-    if written.part_at(call).is_none() {
-        return NodeSet::one(offsets.first(call));
-    }
-    let (mut found, mut notes) = (NodeSet::NONE, of_node[call]);
-    while let [note, others @ ..] = notes {
-        if let Note::Returns(Calls::At(returned), holder) = note
-            && (field.is_empty() || same_text(field, holder))
-        {
-            found = found.with(offsets.first(call) + *returned as usize);
+/// A body before inlining, with the information that is needed to translate its notes.
+struct WrittenBody<'a> {
+    definition: &'a Definition,
+    offsets: Offsets,
+    /// For each written node, the notes of the part that it calls, if any.
+    part_notes: [&'a [Note]; LONGEST_BODY],
+}
+
+impl WrittenBody<'_> {
+    /// Returns the nodes of `calls` after inlining. The call of a part stands for the calls whose evidence it returns.
+    const fn inlined_calls(&self, calls: Calls) -> NodeSet {
+        let (call, field) = match calls {
+            Calls::At(call) => (call as usize, ""),
+            Calls::Field(call, field) => (call as usize, field),
+            Calls::Of(_) => return NodeSet::NONE,
+        };
+        // `Spliced` reports a definition that is too long.
+        if self.offsets.first(call + 1) > LONGEST_BODY {
+            return NodeSet::NONE;
         }
-        notes = others;
+        if self.definition.part_at(call).is_none() {
+            return NodeSet::one(self.offsets.first(call));
+        }
+        let mut found = NodeSet::NONE;
+        let mut notes = self.part_notes[call];
+        while let [note, others @ ..] = notes {
+            if let Note::Returns(Calls::At(returned), returned_field) = note
+                && (field.is_empty() || same_text(field, returned_field))
+            {
+                found = found.with(self.offsets.first(call) + *returned as usize);
+            }
+            notes = others;
+        }
+        found
     }
-    found
 }

@@ -21,8 +21,11 @@ impl Definition {
     /// Returns the name of the node's effect, if it has one.
     pub(crate) fn effect_at(&self, node: usize) -> Option<&'static str> {
         let kind = &self.nodes[node].kind;
-        let contract = kind.contract().filter(|contract| !contract.is_read_only() && !self.is_after_undo(node));
-        contract.map(|contract| contract.name).or(kind.is_mark(markers::AGAIN).then_some("continue_as_new"))
+        match kind.contract() {
+            Some(contract) if !contract.is_read_only() && !self.is_after_undo(node) => Some(contract.name),
+            _ if kind.is_mark(markers::AGAIN) => Some("continue_as_new"),
+            _ => None,
+        }
     }
 
     /// Returns all nodes with an effect.
@@ -40,7 +43,8 @@ impl Definition {
         let any_step = |child: &Definition| {
             child.nodes.iter().filter_map(|node| node.kind.contract()).any(|step| child.has_lasting_effect(step))
         };
-        !step.is_compensable() && !step.is_read_only() || self.child(step.name).is_some_and(any_step)
+        let lacks_an_undo = !step.is_compensable() && !step.is_read_only();
+        lacks_an_undo || self.child(step.name).is_some_and(any_step)
     }
 
     /// Returns whether undoing a call of this step or child can change anything outside the store's database.
@@ -84,13 +88,17 @@ impl Definition {
     /// its items.
     pub(crate) fn effects_of_choices(&self, nodes: NodeSet, min: u32) -> NodeSet {
         let before_effects = self.leading_to(self.effects(), NodeSet::ALL, Follow::Possible);
-        let choice = |(node, outcome)| {
-            let targets = self.successors(node, outcome).and(self.successors(node, Follow::Possible));
-            let targets: NodeSet = targets.iter().filter(|target| !self.is_after_undo(*target)).collect();
-            let is_choice = targets.len() > 1 || self.nodes[node].kind == NodeKind::Fork;
-            (is_choice && targets.and(before_effects).len() >= min).then_some(targets)
-        };
-        let outcomes = nodes.iter().flat_map(|node| [(node, Follow::Done), (node, Follow::Refused)]);
-        self.effects_from(outcomes.filter_map(choice).fold(NodeSet::NONE, NodeSet::or))
+        let mut alternatives = NodeSet::NONE;
+        for node in nodes.iter() {
+            for outcome in [Follow::Done, Follow::Refused] {
+                let targets = self.successors(node, outcome).and(self.successors(node, Follow::Possible));
+                let targets: NodeSet = targets.iter().filter(|target| !self.is_after_undo(*target)).collect();
+                let is_choice = targets.len() > 1 || self.nodes[node].kind == NodeKind::Fork;
+                if is_choice && targets.and(before_effects).len() >= min {
+                    alternatives = alternatives.or(targets);
+                }
+            }
+        }
+        self.effects_from(alternatives)
     }
 }

@@ -100,7 +100,8 @@ pub struct Promise {
 impl StoredDefinition {
     /// Converts a definition to its stored form.
     pub fn of(definition: &Definition) -> StoredDefinition {
-        let (mut nodes, mut edges) = (Vec::new(), Vec::new());
+        let mut nodes = Vec::new();
+        let mut edges = Vec::new();
         for (from, node) in definition.nodes.iter().enumerate() {
             nodes.push(stored_node(definition, node));
             edges.extend(definition.next(from).iter().map(|edge| StoredEdge {

@@ -150,7 +150,8 @@ impl CallGraph {
             (0..definition.nodes.len()).filter_map(|node| Some((Place::Node(node), Call::at(definition, node)?)));
         let edges = guards.iter().map(|(&(from, to), guard)| (Place::Edge(from, to), Call::Since(guard.clone())));
         let calls = Vec::from_iter(nodes.chain(edges));
-        let (mut ids, mut counts) = (BTreeMap::new(), BTreeMap::new());
+        let mut ids = BTreeMap::new();
+        let mut counts = BTreeMap::new();
         for (place, call) in &calls {
             let name = call.name().map_or_else(|| call.to_string(), str::to_owned);
             let count = counts.entry(name.clone()).and_modify(|count| *count += 1).or_insert(1);
@@ -162,7 +163,8 @@ impl CallGraph {
     /// Returns the graph of the runs that can pass these guards, without the guards.
     pub(super) fn resolved(&self, passes: impl Fn(&Guard) -> bool) -> CallGraph {
         let points = BTreeMap::from_iter(self.0.iter().map(|point| (&point.at, point)));
-        let (mut resolved, mut reached) = (Vec::new(), Ids::new());
+        let mut resolved = Vec::new();
+        let mut reached = Ids::new();
         let mut open = VecDeque::from_iter(self.0.first().cloned());
         while let Some(mut point) = open.pop_front() {
             let mut failing = std::mem::take(&mut point.next_if_a_part_fails);
@@ -225,9 +227,13 @@ fn past_guards(
     mut open: Ids,
     mut failing: Option<&mut Ids>,
 ) -> Ids {
-    let (mut calls, mut seen) = (Ids::new(), Ids::new());
+    let mut calls = Ids::new();
+    let mut seen = Ids::new();
     while let Some(id) = open.pop_first() {
-        let Some(point) = points.get(&id).filter(|_| seen.insert(id.clone())) else { continue };
+        let Some(point) = points.get(&id) else { continue };
+        if !seen.insert(id.clone()) {
+            continue;
+        }
         match &point.call {
             Call::Since(guard) if passes(guard) => {
                 open.extend(point.next.iter().cloned());
@@ -273,7 +279,8 @@ fn point(definition: &Definition, ids: &BTreeMap<Place, String>, place: Place, c
     let mut next_if_a_part_fails = Ids::new();
     let mut first_points = |from: Vec<Place>, path: Path| {
         let mut open = Vec::from_iter(from.into_iter().map(|place| (place, path)));
-        let (mut found, mut seen) = (Ids::new(), BTreeSet::new());
+        let mut found = Ids::new();
+        let mut seen = BTreeSet::new();
         while let Some((place, mut path)) = open.pop() {
             if let Some(id) = ids.get(&place) {
                 if path == Path::PartFailed { &mut next_if_a_part_fails } else { &mut found }.insert(id.clone());
@@ -291,7 +298,9 @@ fn point(definition: &Definition, ids: &BTreeMap<Place, String>, place: Place, c
         found
     };
     let exits = |follow| place.successors(definition, follow);
-    let (mut next, mut next_if_refused, mut next_by_branch) = (Ids::new(), Ids::new(), Vec::new());
+    let mut next = Ids::new();
+    let mut next_if_refused = Ids::new();
+    let mut next_by_branch = Vec::new();
     match call {
         Call::Fork(_) => {
             next_by_branch.extend(exits(None).into_iter().map(|edge| first_points(vec![edge], Path::Normal)))

@@ -39,7 +39,8 @@ fn collect(body: &SinceCalls, part: Option<&str>, first: usize, guards: &mut Gua
     if let Some((name, _, body)) = body.versioned {
         return collect(body, Some(name), first, guards);
     }
-    let (mut inlined, mut next) = (Vec::new(), first);
+    let mut inlined = Vec::new();
+    let mut next = first;
     for node in 0..body.nodes {
         inlined.push(next);
         next = match body.part_calls.iter().find(|(call, _)| *call == node) {

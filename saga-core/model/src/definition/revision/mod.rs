@@ -102,7 +102,8 @@ impl Revision {
             return Err(Difference::rescoped());
         }
         let passes = |guard: &Guard| guard.passes(version, parts);
-        let (before, after) = (old.calls.resolved(passes), self.calls.resolved(passes));
+        let before = old.calls.resolved(passes);
+        let after = self.calls.resolved(passes);
         if let Some(removed) = before.first_missing_in(&after) {
             let is_namesake = |call: &&Call| call.name().is_some() && call.name() == removed.name();
             return Err(match after.iter().find(is_namesake) {
