@@ -150,6 +150,10 @@ impl JsonShape {
     /// Checks the key of a map. serde_json reads numbers and booleans from inside the key's quotes.
     fn fits_key(&self, key: &str) -> bool {
         let fits = |json: &str| valid_json(json.as_bytes()) == Some(json) && self.fits(json, "").is_ok();
-        fits(&quoted(key)) || (!key.starts_with(['"', '[', '{', 'n']) && fits(key))
+        if fits(&quoted(key)) {
+            return true;
+        }
+        let may_be_number_or_bool = !key.starts_with(['"', '[', '{', 'n']);
+        may_be_number_or_bool && fits(key)
     }
 }

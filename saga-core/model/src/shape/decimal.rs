@@ -22,7 +22,7 @@ impl<'a> Digits<'a> {
         let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
         let digits = Digits { is_negative: number.starts_with('-'), whole, fraction, exponent };
         let is_valid = digits.all().next().is_some() && digits.all().all(|digit| digit.is_ascii_digit());
-        is_valid.then_some(digits)
+        if is_valid { Some(digits) } else { None }
     }
 
     fn all(&self) -> impl Iterator<Item = u8> {
@@ -52,7 +52,8 @@ impl<'a> Digits<'a> {
 
     /// Returns whether `rust_decimal` holds the number without rounding: its digits must fit in 96 bits.
     pub(super) fn fits_decimal(&self) -> bool {
-        let (decimals, exponent) = (self.fraction.len() as i64, i64::from(self.exponent.unwrap_or(0)));
+        let decimals = self.fraction.len() as i64;
+        let exponent = i64::from(self.exponent.unwrap_or(0));
         if decimals > MAX_SCALE || decimals - exponent > MAX_SCALE || exponent > MAX_SCALE {
             return false;
         }

@@ -44,8 +44,10 @@ impl Schemas {
     pub(super) fn complete(&self, inferred: JsonShape, request: &Request) -> JsonShape {
         // Inside a newtype, only the name of the visitor tells the type.
         let is_type = |name: &str| {
-            name == request.declared_type
-                || request.is_internally_tagged() && request.visitor.contains(&format!(" for {name}>::deserialize"))
+            if name == request.declared_type {
+                return true;
+            }
+            request.is_internally_tagged() && request.visitor.contains(&format!(" for {name}>::deserialize"))
         };
         self.declared.iter().filter(|(name, _)| is_type(name)).fold(inferred, |mut shape, (_, declared)| {
             declared.is_used.store(true, Ordering::Relaxed);
@@ -94,7 +96,8 @@ fn with_all_tags(tag: &Member, declared: &[JsonShape]) -> JsonShape {
         let tags = || declared.iter().filter_map(|variant| variant.entry(&tag.name));
         names.retain(|(name, _)| tags().all(|tag| tag.entry(name).is_none()));
     }
-    let others = (others.shape != JsonShape::OneOf(Vec::new())).then(|| JsonShape::OpenObject(vec![others]));
+    let are_all_declared = others.shape == JsonShape::OneOf(Vec::new());
+    let others = if are_all_declared { None } else { Some(JsonShape::OpenObject(vec![others])) };
     any_of(declared.iter().cloned().chain(others))
 }
 
@@ -123,9 +126,11 @@ impl<'a> Converter<'a> {
     }
 
     fn follow(&mut self, reference: &'a str) -> JsonShape {
-        let must_stop = self.ancestors.contains(&reference) || self.remaining == 0;
+        if self.ancestors.contains(&reference) || self.remaining == 0 {
+            return JsonShape::Any;
+        }
         let target = reference.strip_prefix('#').and_then(|pointer| self.root.pointer(pointer));
-        let Some(target) = target.filter(|_| !must_stop) else { return JsonShape::Any };
+        let Some(target) = target else { return JsonShape::Any };
         self.remaining -= 1;
         self.ancestors.push(reference);
         let shape = self.convert(target);

@@ -146,9 +146,11 @@ impl Format {
         match (self, node) {
             (Format::Whole { bits, is_signed, is_non_zero }, Node::Number(number)) => {
                 let (min, max) = range(bits, is_signed);
-                let is_in_range = number.parse().is_ok_and(|number: u128| number <= max)
-                    || is_signed && number.parse().is_ok_and(|number: i128| (min..=0).contains(&number));
-                is_in_range && !(is_non_zero && matches!(*number, "0" | "-0"))
+                let fits_above_zero = number.parse().is_ok_and(|number: u128| number <= max);
+                let fits_below_zero = is_signed && number.parse().is_ok_and(|number: i128| (min..=0).contains(&number));
+                let is_in_range = fits_above_zero || fits_below_zero;
+                let is_forbidden_zero = is_non_zero && matches!(*number, "0" | "-0");
+                is_in_range && !is_forbidden_zero
             }
             (Format::F32, Node::Number(number)) => number.parse().is_ok_and(f32::is_finite),
             (Format::Nanoseconds, Node::Number(number)) => number.parse::<u32>().is_ok(),
@@ -229,7 +231,7 @@ impl Format {
     /// Converts what a person typed to JSON, which the caller must still check. `zone` is the time zone for a text
     /// without an offset, or empty.
     pub(super) fn convert(self, text: &str, zone: &str) -> Option<String> {
-        let in_zone = || Temporal::DateTime.parse(text, None).filter(|_| !zone.is_empty());
+        let in_zone = || if zone.is_empty() { None } else { Temporal::DateTime.parse(text, None) };
         match self {
             Format::Whole { .. } | Format::Nanoseconds => text
                 .parse::<i128>()
@@ -249,7 +251,7 @@ impl Format {
             // Older versions of the crate read the fraction as a number of nanoseconds, so it needs all nine digits.
             Format::Seconds => {
                 let (seconds, fraction) = text.split_once('.').unwrap_or((text, ""));
-                (fraction.len() <= 9).then(|| quoted(&format!("{seconds}.{fraction:0<9}")))
+                if fraction.len() <= 9 { Some(quoted(&format!("{seconds}.{fraction:0<9}"))) } else { None }
             }
             _ => Some(quoted(text)),
         }

@@ -50,6 +50,32 @@ struct Inferred {
     sample: Option<String>,
 }
 
+/// A field of a struct, with a value that is known to deserialize.
+struct FieldSample {
+    /// The text `"name":value`.
+    entry: String,
+    is_null: bool,
+}
+
+/// Returns a JSON object with all the fields that have a sample, except the field at index `left_out`.
+fn sample_object(samples: &[Option<FieldSample>], left_out: Option<usize>) -> String {
+    let mut entries = Vec::new();
+    for (index, sample) in samples.iter().enumerate() {
+        if let Some(sample) = sample
+            && Some(index) != left_out
+        {
+            entries.push(sample.entry.as_str());
+        }
+    }
+    format!("{{{}}}", entries.join(","))
+}
+
+/// Returns the name in serde's message for a missing field.
+fn missing_field(message: &str) -> Option<&str> {
+    let (name, _) = message.strip_prefix("missing field `")?.split_once('`')?;
+    Some(name)
+}
+
 pub(super) fn explore(probe: Probe<'_>, schemas: &Schemas) -> JsonShape {
     Explorer { probe, schemas, path: Vec::new(), remaining: MAX_PATHS, ancestors: Vec::new() }.infer().shape
 }
@@ -68,7 +94,8 @@ impl Explorer<'_> {
             Inferred { shape: self.schemas.complete(inferred.shape, &request), ..inferred }
         };
         match request.maybe {
-            Some(direct) => Inferred { shape: shape.or_null(), sample: direct.then(|| "null".to_owned()) },
+            Some(true) => Inferred { shape: shape.or_null(), sample: Some("null".to_owned()) },
+            Some(false) => Inferred { shape: shape.or_null(), sample: None },
             None => Inferred { shape, sample },
         }
     }
@@ -88,6 +115,11 @@ impl Explorer<'_> {
         }
     }
 
+    /// Returns `text` if it can serve as a sample: the type accepts it, and no conversion runs on the value afterwards.
+    fn checked_sample(&self, text: String, request: &Request) -> Option<String> {
+        if request.direct && self.try_deserialize(&text).is_ok() { Some(text) } else { None }
+    }
+
     fn infer_from(&mut self, request: &Request) -> Inferred {
         // The example must work too, because type names are only a hint: another version of a crate may differ.
         if let Some(format) = recognize(request).filter(|format| self.try_deserialize(&format.json_example()).is_ok()) {
@@ -97,7 +129,8 @@ impl Explorer<'_> {
                 }
                 format => JsonShape::Formatted(format),
             };
-            return Inferred { shape, sample: request.direct.then(|| format.json_example()) };
+            let sample = if request.direct { Some(format.json_example()) } else { None };
+            return Inferred { shape, sample };
         }
         if let Some(tag) = self.tag(request) {
             return Inferred { shape: JsonShape::OpenObject(vec![tag]), sample: None };
@@ -129,11 +162,13 @@ impl Explorer<'_> {
             Kind::Map => JsonShape::Map(Box::default(), Box::default()),
             Kind::Struct(_) => JsonShape::Object(Vec::new()),
         };
-        let samples = ["1", "1.5", "true", "null", "[]", "{}"];
-        let sample = samples
-            .iter()
-            .find(|text| (by_serde || is_trusted) && request.direct && self.try_deserialize(text).is_ok());
-        Inferred { shape, sample: sample.map(|text| (*text).to_owned()) }
+        let is_known_code = by_serde || is_trusted;
+        if !is_known_code || !request.direct {
+            return Inferred { shape, sample: None };
+        }
+        let candidates = ["1", "1.5", "true", "null", "[]", "{}"];
+        let sample = candidates.into_iter().find(|text| self.try_deserialize(text).is_ok());
+        Inferred { shape, sample: sample.map(str::to_owned) }
     }
 
     /// Returns the tag of an internally or adjacently tagged enum. The other fields stay unknown: serde buffers them,
@@ -143,8 +178,8 @@ impl Explorer<'_> {
         if self.schemas.skips_tags || !(is_adjacent || request.is_internally_tagged()) {
             return None;
         }
-        let missing = self.try_deserialize("{}").err()?;
-        let (name, _) = missing.strip_prefix("missing field `")?.split_once('`')?;
+        let message = self.try_deserialize("{}").err()?;
+        let name = missing_field(&message)?;
         // A `#[serde(other)]` variant accepts any unknown name.
         let unknown = self.try_deserialize(&format!("{{{}:\"\\u0001\"}}", quoted(name))).err().unwrap_or_default();
         let shape = unknown.strip_prefix("unknown variant `\u{1}`, expected ").map_or(JsonShape::Text(None), |names| {
@@ -156,11 +191,13 @@ impl Explorer<'_> {
     fn text(&self, request: &Request) -> Inferred {
         let example = SAMPLE_STRINGS.into_iter().find(|text| self.try_deserialize(&quoted(text)).is_ok());
         let special = example.filter(|text| *text != SAMPLE_STRINGS[0]).map(str::to_owned);
-        Inferred { shape: JsonShape::Text(special), sample: example.filter(|_| request.direct).map(quoted) }
+        let sample = if request.direct { example.map(quoted) } else { None };
+        Inferred { shape: JsonShape::Text(special), sample }
     }
 
     fn tuple(&mut self, length: usize, request: &Request) -> Inferred {
-        let (mut shapes, mut samples) = (Vec::new(), Vec::new());
+        let mut shapes = Vec::new();
+        let mut samples = Vec::new();
         while shapes.len() < length {
             let Inferred { shape, sample } = self.infer_at(Segment::Item(samples.clone()));
             shapes.push(shape);
@@ -177,8 +214,10 @@ impl Explorer<'_> {
         };
         let is_exact = request.origin == Origin::Serde || needs_last();
         let shape = if is_exact { JsonShape::Tuple(shapes) } else { JsonShape::Prefix(shapes) };
-        let sample = (request.direct && samples.len() == length).then(|| format!("[{}]", samples.join(",")));
-        Inferred { shape, sample: sample.filter(|text| self.try_deserialize(text).is_ok()) }
+        if samples.len() != length {
+            return Inferred { shape, sample: None };
+        }
+        Inferred { shape, sample: self.checked_sample(format!("[{}]", samples.join(",")), request) }
     }
 
     fn variants(&mut self, names: &'static [&'static str], request: &Request) -> Inferred {
@@ -188,7 +227,8 @@ impl Explorer<'_> {
         if !is_closed {
             return Inferred::default();
         }
-        let (mut variants, mut sample) = (Vec::new(), None);
+        let mut variants = Vec::new();
+        let mut sample: Option<String> = None;
         for name in names {
             self.path.push(Segment::Variant(name));
             let is_bare =
@@ -202,7 +242,7 @@ impl Explorer<'_> {
             sample = sample.or(text);
             variants.push(((*name).to_owned(), inferred.map(|inferred| inferred.shape)));
         }
-        let sample = sample.filter(|text| request.direct && self.try_deserialize(text).is_ok());
+        let sample = sample.and_then(|text| self.checked_sample(text, request));
         Inferred { shape: JsonShape::OneOf(variants), sample }
     }
 
@@ -214,10 +254,25 @@ impl Explorer<'_> {
         }
     }
 
+    /// Infers the shape of a struct. `names` has the names of its fields, and their aliases.
     fn fields(&mut self, names: &'static [&'static str], request: &Request) -> Inferred {
-        // First infer each field, and group the aliases. A sample is the text `"name":value`, and whether that value is
-        // `null`.
-        let (mut members, mut samples, mut identities) = (Vec::<Member>::new(), Vec::new(), Vec::new());
+        let (mut members, samples) = self.infer_members(names, request);
+        for index in 0..members.len() {
+            self.infer_presence(&mut members, &samples, index);
+        }
+        let sample = self.checked_sample(sample_object(&samples, None), request);
+        Inferred { shape: JsonShape::Object(members), sample }
+    }
+
+    /// Infers the shape of each field, and groups the aliases. Both results have one element for each field.
+    fn infer_members(
+        &mut self,
+        names: &'static [&'static str],
+        request: &Request,
+    ) -> (Vec<Member>, Vec<Option<FieldSample>>) {
+        let mut members: Vec<Member> = Vec::new();
+        let mut samples = Vec::new();
+        let mut identities = Vec::new();
         for name in names {
             let identity = self.identity(name, request);
             if let Some(index) = identities.iter().position(|known| *known == identity) {
@@ -229,37 +284,39 @@ impl Explorer<'_> {
                 shape = JsonShape::Formatted(Format::Nanoseconds);
             }
             members.push(Member::required(*name, shape));
-            samples.push(sample.map(|sample| (format!("{}:{sample}", quoted(name)), sample == "null")));
+            samples.push(
+                sample
+                    .map(|value| FieldSample { entry: format!("{}:{value}", quoted(name)), is_null: value == "null" }),
+            );
             identities.push(identity);
         }
-        let object_without = |left_out: Option<usize>| {
-            let rest = samples.iter().enumerate().filter(|(index, _)| Some(*index) != left_out);
-            format!(
-                "{{{}}}",
-                Vec::from_iter(rest.filter_map(|(_, sample)| Some(sample.as_ref()?.0.as_str()))).join(",")
-            )
-        };
-        // Then leave out one field at a time, to learn whether it is required.
-        for (index, sample) in samples.iter().enumerate() {
-            let tried = self.try_deserialize(&object_without(Some(index)));
-            let missing = tried.as_ref().err().and_then(|error| error.strip_prefix("missing field `")?.split_once('`'));
-            let position = missing.and_then(|(name, _)| members.iter().position(|member| member.has_name(name)));
-            let member = &mut members[index];
-            // serde reports only the first missing field, so a required field without a sample hides all later ones.
-            member.presence = match (missing, position) {
-                (Some((name, _)), Some(position)) if position == index => {
-                    // The message has the field's own name, which need not precede its aliases in `names`.
-                    if let Some(alias) = member.aliases.iter_mut().find(|alias| *alias == name) {
-                        std::mem::swap(alias, &mut member.name);
-                    }
-                    Presence::Required
-                }
-                _ if tried.is_ok() || position > Some(index) => Presence::Optional,
-                _ if sample.as_ref().is_some_and(|(_, is_null)| *is_null) => Presence::Optional,
-                _ => Presence::Unknown,
-            };
+        (members, samples)
+    }
+
+    /// Learns whether the field at `index` is required, by deserializing an object that lacks it.
+    ///
+    /// serde reports only the first missing field. A required field without a sample is missing from every object, so
+    /// it hides the answer for all later fields.
+    fn infer_presence(&self, members: &mut [Member], samples: &[Option<FieldSample>], index: usize) {
+        let result = self.try_deserialize(&sample_object(samples, Some(index)));
+        let missing_name = result.as_ref().err().and_then(|message| missing_field(message));
+        let missing_index = missing_name.and_then(|name| members.iter().position(|member| member.has_name(name)));
+        let member = &mut members[index];
+
+        if let Some(name) = missing_name
+            && missing_index == Some(index)
+        {
+            // The message has the field's own name, which serde need not list before its aliases.
+            if let Some(alias) = member.aliases.iter_mut().find(|alias| *alias == name) {
+                std::mem::swap(alias, &mut member.name);
+            }
+            member.presence = Presence::Required;
+            return;
         }
-        let sample = Some(object_without(None)).filter(|text| request.direct && self.try_deserialize(text).is_ok());
-        Inferred { shape: JsonShape::Object(members), sample }
+
+        // If serde reports a later field, it has accepted the absence of this one.
+        let is_absence_accepted = result.is_ok() || missing_index > Some(index);
+        let accepts_null = samples[index].as_ref().is_some_and(|sample| sample.is_null);
+        member.presence = if is_absence_accepted || accepts_null { Presence::Optional } else { Presence::Unknown };
     }
 }

@@ -182,7 +182,9 @@ impl<'de> Prober<'de> {
             name if name.contains("::__Visitor") => Origin::Derive,
             _ => Origin::Custom,
         };
-        let (direct, maybe, expects) = (self.is_direct(output_type), self.maybe, expects.to_string());
+        let direct = self.is_direct(output_type);
+        let maybe = self.maybe;
+        let expects = expects.to_string();
         Outcome::Request(Request {
             kind,
             origin,
@@ -239,18 +241,23 @@ impl<'de> Deserializer<'de> for Prober<'de> {
         }
         let output_type = type_name::<V::Value>();
         let direct = self.is_direct(output_type);
-        let some = output_type.strip_prefix("core::option::Option<").and_then(|inner| inner.strip_suffix('>'));
-        let field = some.filter(|_| direct).map(unboxed);
-        let declared_type = field.filter(|_| self.declared_type == output_type).unwrap_or(self.declared_type);
+        let inner_type = output_type.strip_prefix("core::option::Option<").and_then(|inner| inner.strip_suffix('>'));
+        let field = if direct { inner_type.map(unboxed) } else { None };
+        let declared_type = match field {
+            Some(inner_type) if self.declared_type == output_type => inner_type,
+            _ => self.declared_type,
+        };
         visitor.visit_some(Prober { declared_type, field, maybe: self.maybe.or(Some(direct)), ..self })
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(self, name: &'static str, visitor: V) -> Result<V::Value, Stop> {
         // serde_json uses such names for its own special types.
-        if name.starts_with('$') || (self.path.is_empty() && self.text.is_some()) {
+        let is_special = name.starts_with('$');
+        let tries_text_here = self.path.is_empty() && self.text.is_some();
+        if is_special || tries_text_here {
             return self.record(Kind::Any, visitor, |json, visitor| json.deserialize_newtype_struct(name, visitor));
         }
-        let field = self.is_direct(type_name::<V::Value>()).then_some("");
+        let field = if self.is_direct(type_name::<V::Value>()) { Some("") } else { None };
         visitor.visit_newtype_struct(Prober { field, ..self })
     }
 

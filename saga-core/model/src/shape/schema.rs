@@ -95,13 +95,22 @@ impl JsonShape {
 fn up_to(max: u128) -> String {
     let digits = max.to_string();
     // For 255, the alternatives are the shorter numbers, then 100 to 199, 200 to 249, 250 to 254, and 255 itself.
-    let shorter = (digits.len() > 1).then(|| format!("[1-9][0-9]{{0,{}}}", digits.len() - 2));
-    let lower = digits.bytes().enumerate().filter_map(|(index, digit)| {
-        let (lowest, rest) = (u8::from(index == 0), digits.len() - index - 1);
-        let highest = (digit - b'0').checked_sub(1).filter(|highest| *highest >= lowest)?;
-        Some(format!("{}[{lowest}-{highest}][0-9]{{{rest}}}", &digits[..index]))
-    });
-    Vec::from_iter(shorter.into_iter().chain(lower).chain([digits.clone()])).join("|")
+    let mut alternatives = Vec::new();
+    if digits.len() > 1 {
+        alternatives.push(format!("[1-9][0-9]{{0,{}}}", digits.len() - 2));
+    }
+    for (index, digit) in digits.bytes().enumerate() {
+        // The first digit cannot be 0.
+        let lowest = u8::from(index == 0);
+        let digit = digit - b'0';
+        if digit > lowest {
+            let highest = digit - 1;
+            let rest = digits.len() - index - 1;
+            alternatives.push(format!("{}[{lowest}-{highest}][0-9]{{{rest}}}", &digits[..index]));
+        }
+    }
+    alternatives.push(digits);
+    alternatives.join("|")
 }
 
 fn described(mut schema: Value, description: Option<&str>) -> Value {
@@ -144,11 +153,14 @@ fn one_of(variants: &[(String, Option<JsonShape>)], path: &str, docs: Docs<'_>) 
     let names = Vec::from_iter(variants.iter().filter(|(_, content)| content.is_none()).map(|(name, _)| name));
     let notes = names.iter().filter_map(|name| Some(format!("`{name}`: {}", help(docs, &join(path, name))?)));
     let notes = Some(Vec::from_iter(notes).join("\n\n")).filter(|notes| !notes.is_empty());
-    let bare = (!names.is_empty()).then(|| described(json!({"type": "string", "enum": names}), notes.as_deref()));
+    let mut choices = Vec::new();
+    if !names.is_empty() {
+        choices.push(described(json!({"type": "string", "enum": names}), notes.as_deref()));
+    }
     let with_content = variants
         .iter()
         .filter_map(|(name, content)| Some(object(&[Member::required(name, content.clone()?)], path, docs)));
-    let mut choices = Vec::from_iter(bare.into_iter().chain(with_content));
+    choices.extend(with_content);
     match choices.len() {
         0 => json!({"not": {}}),
         1 => choices.remove(0),

@@ -44,8 +44,9 @@ impl JsonShape {
     }
 
     fn find_mistake(&self, json: &str, subject: &str) -> Option<String> {
-        let (shape, node) = (self.without_null(), Node::parse(json)?);
-        let own = match (shape, &node) {
+        let shape = self.without_null();
+        let node = Node::parse(json)?;
+        let problem_here = match (shape, &node) {
             (JsonShape::Formatted(format), node) => format.mistake(node),
             (JsonShape::AnyOf(_), node) => {
                 let fitting = shape.candidates(node).into_iter().filter(|shape| shape.fits(json, "").is_ok());
@@ -59,15 +60,13 @@ impl JsonShape {
             (JsonShape::Object(members), Node::Object(entries)) if !members.is_empty() => wrong_names(members, entries),
             _ => None,
         };
-        if let Some(problem) = own {
+        if let Some(problem) = problem_here {
             return Some(format!("{subject} {problem}"));
         }
         let is_field = |name: &str| matches!(node, Node::Object(_)) && !shape.is_map_key(name);
         shape.children(&node).into_iter().find_map(|(name, shape, json)| {
-            shape.find_mistake(
-                json,
-                &if is_field(&name) { format!("`{name}` in {subject}") } else { subject.to_owned() },
-            )
+            let subject = if is_field(&name) { format!("`{name}` in {subject}") } else { subject.to_owned() };
+            shape.find_mistake(json, &subject)
         })
     }
 
@@ -76,7 +75,7 @@ impl JsonShape {
     pub fn with_exact_decimals(&self, text: &str) -> String {
         let is_decimal = |shape: &JsonShape| matches!(shape, JsonShape::Formatted(Format::Decimal { .. }));
         self.with_numbers(text, &|shape, number| {
-            (is_decimal(shape) && !number.starts_with('"')).then(|| format!("\"{number}\""))
+            if is_decimal(shape) && !number.starts_with('"') { Some(format!("\"{number}\"")) } else { None }
         })
     }
 
@@ -89,29 +88,45 @@ impl JsonShape {
             matches!(shape, JsonShape::Integer(..) | JsonShape::Formatted(Format::Whole { .. } | Format::Nanoseconds))
         };
         self.with_numbers(text, &|shape, number| {
+            if !is_integer(shape) {
+                return None;
+            }
             let digits = number.trim_matches('"');
-            let plain = is_integer(shape).then(|| Digits::parse(digits))??.integer()?;
+            let plain = Digits::parse(digits)?.integer()?;
             let may_be_quoted = shape.is_wide_integer() && (accepted == Integers::Quoted || !is_safe_integer(&plain));
-            (digits == number || (may_be_quoted && digits == plain)).then_some(plain)
+            let is_unquoted = digits == number;
+            let is_accepted_in_quotes = may_be_quoted && digits == plain;
+            if is_unquoted || is_accepted_in_quotes { Some(plain) } else { None }
         })
     }
 
     /// Describes the mistake of a caller that quotes large integers, but has sent one as a number.
     pub fn rounded_integer(&self, text: &str, accepted: Integers, whole: &str) -> Option<String> {
+        if accepted != Integers::Quoted {
+            return None;
+        }
+        // Replace each such number. If the text stays the same, it has none.
         let remove_unsafe = |shape: &JsonShape, number: &str| {
-            let plain = shape.is_wide_integer().then(|| Digits::parse(number))??.integer()?;
-            (!is_safe_integer(&plain)).then(|| "0".to_owned())
+            if !shape.is_wide_integer() {
+                return None;
+            }
+            let plain = Digits::parse(number)?.integer()?;
+            if is_safe_integer(&plain) { None } else { Some("0".to_owned()) }
         };
-        (accepted == Integers::Quoted && self.with_numbers(text, &remove_unsafe) != text).then(|| {
-            format!("{whole} has an integer that JavaScript may have rounded: expected a string of digits from 2^53 on")
-        })
+        if self.with_numbers(text, &remove_unsafe) == text {
+            return None;
+        }
+        Some(format!(
+            "{whole} has an integer that JavaScript may have rounded: expected a string of digits from 2^53 on"
+        ))
     }
 
     /// Replaces each number or string for which `replace` returns a text.
     fn with_numbers(&self, text: &str, replace: Replace<'_>) -> String {
         let mut numbers = Vec::new();
         valid_json(text.as_bytes()).into_iter().for_each(|json| self.find_numbers(json, replace, &mut numbers));
-        let (mut changed, mut copied) = (String::new(), 0);
+        let mut changed = String::new();
+        let mut copied = 0;
         for (number, replacement) in numbers {
             // `number` is a slice of `text`, so the distance between their addresses is its offset.
             let start = number.as_ptr().addr() - text.as_ptr().addr();

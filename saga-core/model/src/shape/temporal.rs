@@ -172,7 +172,8 @@ impl<'a> Scanner<'a> {
             // In a timestamp, chrono takes a space after the date as the separator.
             Some(Dialect::Chrono) => match date.strip_prefix(date.trim_end())? {
                 "" => self.take(&['T', 't']).map(drop),
-                space => space.starts_with(' ').then_some(()),
+                space if space.starts_with(' ') => Some(()),
+                _ => None,
             },
             _ => self.take(&['T', 't', ' ']).map(drop),
         }
@@ -181,7 +182,8 @@ impl<'a> Scanner<'a> {
 
 impl Temporal {
     pub(super) fn parse(self, text: &str, dialect: Option<Dialect>) -> Option<Parts<'_>> {
-        let (mut scanner, mut parts) = (Scanner { rest: text, dialect }, Parts::default());
+        let mut scanner = Scanner { rest: text, dialect };
+        let mut parts = Parts::default();
         if self != Temporal::Time {
             parts.date = scanner.date()?;
         }
@@ -196,7 +198,7 @@ impl Temporal {
             parts.offset = scanner.offset()?;
         }
         scanner.skip_space();
-        scanner.rest.is_empty().then_some(parts)
+        if scanner.rest.is_empty() { Some(parts) } else { None }
     }
 
     /// Returns whether a type with this notation accepts the string.
@@ -236,9 +238,15 @@ impl Temporal {
     pub(super) fn accepts_parts(self, items: &[&str]) -> bool {
         let numbers: Vec<i32> = items.iter().filter_map(|item| item.parse().ok()).collect();
         let ranges = self.part_ranges();
-        (items.len(), numbers.len()) == (ranges.len(), ranges.len())
-            && numbers.iter().zip(ranges).all(|(number, (min, max))| (*min..=*max).contains(&(*number).into()))
-            && (self == Temporal::Time || numbers[1] < 366 || calendar_day((numbers[0], 2, 29)).is_some())
+        if items.len() != ranges.len() || numbers.len() != ranges.len() {
+            return false;
+        }
+        if !numbers.iter().zip(ranges).all(|(number, (min, max))| (*min..=*max).contains(&(*number).into())) {
+            return false;
+        }
+        // A date begins with the year and the day of that year. Only a leap year has day 366.
+        let needs_leap_year = self != Temporal::Time && numbers[1] >= 366;
+        !needs_leap_year || calendar_day((numbers[0], 2, 29)).is_some()
     }
 
     /// Returns the parts in a notation, as JSON.
@@ -275,17 +283,22 @@ impl Temporal {
 
 impl<'a> Parts<'a> {
     fn nanoseconds(&self) -> Option<i32> {
-        format!("{:0<9}", self.fraction).parse().ok().filter(|_| self.fraction.len() <= 9)
+        if self.fraction.len() > 9 {
+            return None;
+        }
+        format!("{:0<9}", self.fraction).parse().ok()
     }
 
     /// Places a local date and time in a zone: `UTC`, an offset or an IANA name. Fails if a change of the zone's clocks
     /// skips or repeats that time.
     pub(super) fn in_zone(self, zone: &str) -> Option<(Parts<'a>, jiff::ZonedDateTime)> {
         let mut scanner = Scanner { rest: zone, dialect: None };
-        let zone = match scanner.offset().filter(|_| scanner.rest.is_empty()) {
-            Some(0) => TimeZone::UTC,
-            Some(seconds) => TimeZone::fixed(Offset::from_seconds(seconds).ok()?),
-            None => TimeZone::get(zone).ok()?,
+        let offset = scanner.offset();
+        let is_only_an_offset = scanner.rest.is_empty();
+        let zone = match offset {
+            Some(0) if is_only_an_offset => TimeZone::UTC,
+            Some(seconds) if is_only_an_offset => TimeZone::fixed(Offset::from_seconds(seconds).ok()?),
+            _ => TimeZone::get(zone).ok()?,
         };
         let local: String = serde_json::from_str(&Temporal::DateTime.write(&self, Dialect::Jiff)?).ok()?;
         let zoned = zone.to_ambiguous_zoned_datetime(local.parse().ok()?).unambiguous().ok()?;

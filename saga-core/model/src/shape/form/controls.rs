@@ -104,8 +104,10 @@ impl Field {
             Control::DateTime | Control::DateTimeInZone => Temporal::DateTime,
             _ => return false,
         };
-        text.is_empty()
-            || temporal.parse(text, None).is_some() && !text.contains(['.', 't']) && !text.starts_with("0000")
+        if text.is_empty() {
+            return true;
+        }
+        temporal.parse(text, None).is_some() && !text.contains(['.', 't']) && !text.starts_with("0000")
     }
 
     /// Returns the rows of a list or map, or the elements of a tuple. The row of a map has a `key` and a `value`.

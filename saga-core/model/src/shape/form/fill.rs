@@ -71,17 +71,23 @@ impl Filler<'_> {
     }
 
     fn members(&mut self, fields: &[Field]) -> Vec<(String, String)> {
-        let member = |field: &Field| {
-            let value = self.value(field).or_else(|| field.is_nullable.then(|| "null".to_owned()));
-            Some((quoted(&field.name), value?))
-        };
-        fields.iter().filter_map(member).collect()
+        let mut members = Vec::new();
+        for field in fields {
+            let value = match self.value(field) {
+                Some(value) => value,
+                None if field.is_nullable => "null".to_owned(),
+                None => continue,
+            };
+            members.push((quoted(&field.name), value));
+        }
+        members
     }
 
     /// Returns the field's JSON, or `None` if the field is invalid, or optional and empty.
     fn value(&mut self, field: &Field) -> Option<String> {
         let is_assumed_optional = field.optional && self.form.assumes_defaults && !field.has_default();
-        if (field.is_certainly_optional() || is_assumed_optional) && !self.is_filled(field) {
+        let is_optional = field.is_certainly_optional() || is_assumed_optional;
+        if is_optional && !self.is_filled(field) {
             return None;
         }
         let text = self.text(field);
@@ -103,7 +109,7 @@ impl Filler<'_> {
 
     fn value_without_text(&mut self, field: &Field) -> Option<String> {
         let is_given =
-            self.is_marked_empty(field) || self.form.takes_empty_strings && (self.input)(&field.path).is_some();
+            self.is_marked_empty(field) || (self.form.takes_empty_strings && (self.input)(&field.path).is_some());
         match (field.control(), &field.shape) {
             (Control::Rows, _) if field.row_count(self.input).is_none() => {
                 self.fail(field, format!("must have at most {MAX_ROWS} rows"))
@@ -120,7 +126,8 @@ impl Filler<'_> {
     }
 
     fn map(&mut self, field: &Field) -> String {
-        let (mut entries, mut keys) = (Vec::new(), BTreeSet::new());
+        let mut entries = Vec::new();
+        let mut keys = BTreeSet::new();
         for row in field.parts(self.input) {
             let FieldKind::Group(pair) = &row.kind else { continue };
             let [key_field, value_field] = &pair[..] else { continue };

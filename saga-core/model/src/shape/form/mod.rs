@@ -179,7 +179,9 @@ impl Field {
             }
             Some(other) => FieldKind::Json(other.example().to_string()),
         };
-        let (name, help, shape) = (name.to_owned(), help(docs, &path).unwrap_or_default().to_owned(), shape.cloned());
+        let name = name.to_owned();
+        let help = help(docs, &path).unwrap_or_default().to_owned();
+        let shape = shape.cloned();
         Field { path, name, help, optional: false, kind, is_nullable: false, may_be_required: false, shape }
     }
 
