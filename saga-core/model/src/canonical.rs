@@ -10,7 +10,8 @@ pub(crate) fn canonical(text: &[u8]) -> Option<Vec<u8>> {
     let mut reader = Reader { rest: text };
     let mut out = Vec::with_capacity(text.len());
     reader.value(&mut out, 0)?;
-    reader.peek().is_none().then_some(out)
+    let has_trailing_text = reader.peek().is_some();
+    if has_trailing_text { None } else { Some(out) }
 }
 
 struct Reader<'a> {
@@ -25,7 +26,11 @@ impl<'a> Reader<'a> {
     }
 
     fn expect_byte(&mut self, expected: u8) -> Option<()> {
-        (self.peek()? == expected).then(|| self.rest = &self.rest[1..])
+        if self.peek()? != expected {
+            return None;
+        }
+        self.rest = &self.rest[1..];
+        Some(())
     }
 
     fn value(&mut self, out: &mut Vec<u8>, depth: usize) -> Option<()> {
@@ -78,7 +83,8 @@ impl<'a> Reader<'a> {
             if !members.is_empty() {
                 self.expect_byte(b',')?;
             }
-            let (key, mut value) = (self.string()?, Vec::new());
+            let key = self.string()?;
+            let mut value = Vec::new();
             self.expect_byte(b':')?;
             self.value(&mut value, depth + 1)?;
             members.push((key, value));

@@ -86,8 +86,14 @@ impl Payload {
     #[doc(hidden)]
     pub fn of_key<T: Serialize + ?Sized>(value: &T) -> Result<Payload, PayloadError> {
         let plain = Payload::written(value)?;
-        let tree = plain.bytes().contains(&b',').then(|| ValueTree::of_key(value)).flatten();
-        Ok(tree.and_then(|tree| tree.ordered_json()).map_or(plain, |json| Payload::from_bytes(json.into_bytes())))
+        // JSON without a comma has no collection of two or more elements, so it has only one order.
+        if plain.bytes().contains(&b',')
+            && let Some(tree) = ValueTree::of_key(value)
+            && let Some(json) = tree.ordered_json()
+        {
+            return Ok(Payload::from_bytes(json.into_bytes()));
+        }
+        Ok(plain)
     }
 
     /// Serializes a value, and verifies that it can be deserialized. Without this check, a lossy value, such as a NaN

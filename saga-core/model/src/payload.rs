@@ -300,7 +300,10 @@ impl<'de> serde::Deserialize<'de> for Payload {
                     return Ok(Payload { plain: None, coded: None });
                 }
                 let text: String = map.next_value()?;
-                let coded = BASE64.decode(text).ok().filter(|_| key == CODED).ok_or_else(invalid)?;
+                if key != CODED {
+                    return Err(invalid());
+                }
+                let Ok(coded) = BASE64.decode(text) else { return Err(invalid()) };
                 Ok(Payload { plain: None, coded: Some(coded.into()) })
             }
         }

@@ -29,8 +29,11 @@ impl CallId {
         let Some(digits) = text.strip_prefix(['p', 'P']) else {
             return text.parse().ok().map(|number| CallId::Number(CallNumber(number)));
         };
-        let is_whole = digits.len() == POSITION_DIGITS && !digits.starts_with('+');
-        u64::from_str_radix(digits, 32).ok().filter(|_| is_whole).map(CallId::Position)
+        // `from_str_radix` would accept a leading `+`.
+        if digits.len() != POSITION_DIGITS || digits.starts_with('+') {
+            return None;
+        }
+        u64::from_str_radix(digits, 32).ok().map(CallId::Position)
     }
 }
 

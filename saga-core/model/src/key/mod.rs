@@ -51,15 +51,16 @@ impl KeyForm {
     pub fn of(text: &str) -> Option<KeyForm> {
         let is_name = |step: &str| {
             let name = step.strip_prefix("r#").or_else(|| step.strip_prefix("R#")).unwrap_or(step);
-            let is_allowed =
-                |c: char| "_.-".contains(c) || c.is_ascii_alphanumeric() || !c.is_ascii() && !c.is_whitespace();
+            let is_allowed = |c: char| {
+                if c.is_ascii() { c.is_ascii_alphanumeric() || "_.-".contains(c) } else { !c.is_whitespace() }
+            };
             !name.is_empty() && name.chars().all(is_allowed)
         };
         match ParsedKey::of(text)? {
             ParsedKey::Long(target, step) => {
                 let prefix = target.prefix();
                 let is_canonical = text.get(..prefix.len()).is_some_and(|start| start.eq_ignore_ascii_case(&prefix));
-                (is_canonical && is_name(step)).then_some(KeyForm::Long)
+                if is_canonical && is_name(step) { Some(KeyForm::Long) } else { None }
             }
             _ if text.len() == short::LENGTH => Some(KeyForm::Short),
             _ => Some(KeyForm::Uuid),
@@ -196,7 +197,10 @@ impl ParsedKey<'_> {
 /// Parses the last part of a renewed long key, such as `retry2`.
 fn parse_renewals(suffix: &str) -> Option<u8> {
     let (word, number) = suffix.split_at_checked("retry".len())?;
-    number.parse().ok().filter(|_| word.eq_ignore_ascii_case("retry") && !number.starts_with(['0', '+']))
+    if !word.eq_ignore_ascii_case("retry") || number.starts_with(['0', '+']) {
+        return None;
+    }
+    number.parse().ok()
 }
 
 /// Returns the first `bits` bits, at most 64, of the SHA-256 of two numbers. Each `purpose` gives an independent hash.

@@ -48,7 +48,10 @@ impl RunIdPattern {
     /// a probability of 2⁻¹⁷, and yields a random call.
     #[doc(hidden)]
     pub fn target_in(&self, run: RunId) -> Option<KeyTarget> {
-        (prefix(run) == self.prefix).then(|| KeyTarget::from_index(run, self.masked ^ mask(run)))?
+        if prefix(run) != self.prefix {
+            return None;
+        }
+        KeyTarget::from_index(run, self.masked ^ mask(run))
     }
 
     /// Returns the pattern that the key of this request contains.
@@ -74,7 +77,8 @@ impl RunIdPattern {
         let bits = ((id >> 80) << 74) | (((id >> 64) & ones(12)) << 62) | (id & ones(62));
         let prefix = ((bits >> MASKED_BITS) & ones(PREFIX_BITS)) as u64;
         let pattern = RunIdPattern { prefix, masked: (bits & ones(MASKED_BITS)) as u64 };
-        (pattern.to_uuid() == uuid).then_some(pattern)
+        // Encoding the pattern again verifies the check bits.
+        if pattern.to_uuid() == uuid { Some(pattern) } else { None }
     }
 }
 

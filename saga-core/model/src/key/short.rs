@@ -41,22 +41,30 @@ pub(super) fn decode(text: &str) -> Option<ParsedKey<'static>> {
         })
     };
     let (high, low) = text.as_bytes().split_at_checked(LENGTH / 2)?;
-    let (high, low) = (number(high)?, number(low)?);
+    let high = number(high)?;
+    let low = number(low)?;
     let (header, uuid) = ((high >> 48) as u64, Uuid::from_u128((high << 80) | low));
-    if let Some(pattern) = RunIdPattern::from_uuid(uuid).filter(|_| header == partial_header(uuid)) {
+    if let Some(pattern) = RunIdPattern::from_uuid(uuid)
+        && header == partial_header(uuid)
+    {
         return Some(ParsedKey::Partial(pattern));
     }
     let target = KeyTarget::from_index(RunId(uuid), header % (1 << INDEX_BITS))?;
-    (exact_header(target) == Some(header)).then_some(ParsedKey::Exact(target))
+    if exact_header(target) == Some(header) { Some(ParsedKey::Exact(target)) } else { None }
 }
 
 /// Returns the header of a key that contains the whole run ID, or `None` if the request does not fit. The version and
 /// the variant of the ID serve as further check bits.
 fn exact_header(target: KeyTarget) -> Option<u64> {
-    let (id, index) = (target.run.0, target.index());
-    let fits =
-        index >> INDEX_BITS == 0 && id.get_variant() == Variant::RFC4122 && matches!(id.get_version_num(), 4 | 7 | 8);
-    fits.then(|| MARKER | (hash("typed-sagas short key", id.as_u128(), index, 31 - INDEX_BITS) << INDEX_BITS) | index)
+    let id = target.run.0;
+    let index = target.index();
+    let index_fits = index >> INDEX_BITS == 0;
+    let is_known_version = id.get_variant() == Variant::RFC4122 && matches!(id.get_version_num(), 4 | 7 | 8);
+    if !index_fits || !is_known_version {
+        return None;
+    }
+    let checksum = hash("typed-sagas short key", id.as_u128(), index, 31 - INDEX_BITS);
+    Some(MARKER | (checksum << INDEX_BITS) | index)
 }
 
 fn partial_header(uuid: Uuid) -> u64 {

@@ -34,16 +34,22 @@ impl FormSet {
     /// `taken` holds the forms that the current attempt has used. An attempt that has used all earlier forms and asks
     /// for another has only got further than its predecessors.
     pub fn choose(self, requested: KeyForm, taken: FormSet) -> KeyForm {
+        if self.contains(requested) {
+            return requested;
+        }
         // The long form comes last, because a step may have read it only for its logs.
         let is_free = |form: &KeyForm| self.contains(*form) && !taken.contains(*form);
         let free = [KeyForm::Short, KeyForm::Uuid, KeyForm::Long].into_iter().find(is_free);
-        free.filter(|_| !self.contains(requested)).unwrap_or(requested)
+        free.unwrap_or(requested)
     }
 
     /// Returns whether both sets have forms, but none in common.
     pub fn contradicts(self, other: FormSet) -> bool {
-        let overlaps = self.long && other.long || self.short && other.short || self.uuid && other.uuid;
-        !(overlaps || self.is_empty() || other.is_empty())
+        if self.is_empty() || other.is_empty() {
+            return false;
+        }
+        let overlaps = (self.long && other.long) || (self.short && other.short) || (self.uuid && other.uuid);
+        !overlaps
     }
 
     fn contains(self, form: KeyForm) -> bool {

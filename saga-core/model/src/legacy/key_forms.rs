@@ -22,7 +22,11 @@ fn ended_attempt(entry: &Entry) -> Option<(CallNumber, Phase)> {
         Entry::AttemptFailed { call, phase, .. }
         | Entry::AttemptDeferred { call, phase, .. }
         | Entry::AttemptLost { call, phase }
-        | Entry::AttemptInterrupted { call, phase } => (phase != Phase::Check).then_some((call, phase)),
+        | Entry::AttemptInterrupted { call, phase }
+            if phase != Phase::Check =>
+        {
+            Some((call, phase))
+        }
         _ => None,
     }
 }

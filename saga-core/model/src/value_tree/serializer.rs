@@ -144,7 +144,7 @@ impl ser::Serializer for TreeSerializer {
         for item in collection {
             items.push(item.serialize(self.inner())?);
         }
-        let is_set = is_hash_table(type_name::<I>()) || self == TreeSerializer::Key && is_buffered(type_name::<I>());
+        let is_set = is_hash_table(type_name::<I>()) || (self == TreeSerializer::Key && is_buffered(type_name::<I>()));
         Ok(if is_set { ValueTree::set(items) } else { ValueTree::List(items) })
     }
 

@@ -64,7 +64,8 @@ impl ValueTree {
 
     pub(crate) fn parse(json: &str, keys: Key, depth: usize) -> ValueTree {
         let (json, inner) = (json.trim(), |raw: &RawValue| ValueTree::parse(raw.get(), keys, depth + 1));
-        let parsed = match json.as_bytes().first().filter(|_| depth < MAX_DEPTH) {
+        let parsed = match json.as_bytes().first() {
+            _ if depth >= MAX_DEPTH => None,
             Some(b'{') => serde_json::from_str(json).ok().map(|members: BTreeMap<String, &RawValue>| {
                 ValueTree::Object(members.into_iter().map(|(name, raw)| (name, (keys, inner(raw)))).collect())
             }),
@@ -90,27 +91,37 @@ impl ValueTree {
     fn path_to_difference(&self, other: &ValueTree) -> Option<String> {
         use ValueTree::{List, Object, Set};
         match (self, other) {
-            (Object(own), Object(others)) => {
-                let changed = own.iter().find_map(|(name, (key, value))| {
-                    let inner =
-                        others.get(name).map_or(Some(String::new()), |(_, other)| value.path_to_difference(other))?;
-                    Some(key.segment(name) + &inner)
-                });
-                let has_data = || own.values().any(|(key, _)| key.is_data());
-                changed.or_else(|| {
-                    let (name, (key, _)) = others.iter().find(|(name, _)| !own.contains_key(*name))?;
-                    Some(if has_data() { String::new() } else { key.segment(name) })
-                })
+            (Object(members), Object(other_members)) => {
+                for (name, (key, value)) in members {
+                    let difference = match other_members.get(name) {
+                        Some((_, other_value)) => value.path_to_difference(other_value),
+                        None => Some(String::new()),
+                    };
+                    if let Some(inner) = difference {
+                        return Some(key.segment(name) + &inner);
+                    }
+                }
+                // All members of this object match, so look for one that only the other object has.
+                let (name, (key, _)) = other_members.iter().find(|(name, _)| !members.contains_key(*name))?;
+                let has_data_keys = members.values().any(|(key, _)| key.is_data());
+                Some(if has_data_keys { String::new() } else { key.segment(name) })
             }
-            (List(own), List(others)) if own.len() == others.len() => {
-                let mut pairs = own.iter().zip(others).enumerate();
-                pairs.find_map(|(index, (own, other))| {
-                    own.path_to_difference(other).map(|inner| format!("[{index}]{inner}"))
-                })
+            (List(items), List(other_items)) if items.len() == other_items.len() => {
+                for (index, (item, other_item)) in items.iter().zip(other_items).enumerate() {
+                    if let Some(inner) = item.path_to_difference(other_item) {
+                        return Some(format!("[{index}]{inner}"));
+                    }
+                }
+                None
             }
-            // JSON does not show which of the nested arrays are sets.
-            (Set(_), List(_)) => (self.without_order() != other.without_order()).then(String::new),
-            _ => (self != other).then(String::new),
+            _ => {
+                let is_equal = match (self, other) {
+                    // JSON does not show which of the nested arrays are sets.
+                    (Set(_), List(_)) => self.without_order() == other.without_order(),
+                    _ => self == other,
+                };
+                if is_equal { None } else { Some(String::new()) }
+            }
         }
     }
 
@@ -139,7 +150,8 @@ impl ValueTree {
 
     /// Returns JSON in a fixed order, if the value's own JSON may list a hash table in a random one.
     pub(crate) fn ordered_json(&self) -> Option<String> {
-        (self.has_random_order() || self.contains(&|tree| tree.keys(Key::Hashed) > 1)).then(|| self.json(None))
+        let needs_ordering = self.has_random_order() || self.contains(&|tree| tree.keys(Key::Hashed) > 1);
+        if needs_ordering { Some(self.json(None)) } else { None }
     }
 
     fn keys(&self, kind: Key) -> usize {

@@ -58,7 +58,8 @@ impl Reread {
 
     /// Combines named values, such as the inputs of a call.
     pub fn named(values: impl IntoIterator<Item = (String, Reread)>) -> Reread {
-        let (mut recorded, mut current) = (BTreeMap::new(), BTreeMap::new());
+        let mut recorded = BTreeMap::new();
+        let mut current = BTreeMap::new();
         for (name, value) in values {
             recorded.insert(name.clone(), (Key::Field, value.recorded));
             current.insert(name, (Key::Field, value.current));
@@ -88,7 +89,8 @@ impl Reread {
 
     /// The name of a variant and the key of a map are values too.
     fn has_same_values(&self, empty: &[&str]) -> bool {
-        let (recorded, current) = (Contents::of(&self.recorded, empty), Contents::of(&self.current, empty));
+        let recorded = Contents::of(&self.recorded, empty);
+        let current = Contents::of(&self.current, empty);
         recorded.scalars == current.scalars && current.data_keys.is_subset(&recorded.keys)
     }
 }

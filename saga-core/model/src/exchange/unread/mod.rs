@@ -149,7 +149,7 @@ impl Probe {
         let field = outer_places.find(|outer| !self.notices(outer, OTHER_VALUE))?;
         // A field with `skip_deserializing` is ignored on purpose. The type still writes it.
         let is_known = self.written.at(field).is_some();
-        (!is_known).then(|| Unread::Field { input, name: name_at(field).to_owned() })
+        if is_known { None } else { Some(Unread::Field { input, name: name_at(field).to_owned() }) }
     }
 
     /// Returns whether the type reads another value, or none, if the stored one has `replacement` at this place.
