@@ -144,7 +144,7 @@ impl Outage {
 
     /// Returns the failure that has opened the breaker, unless a maintenance window explains it.
     pub fn failure(&self, now: Timestamp) -> Option<&Trigger> {
-        self.trigger.as_ref().filter(|_| self.window(now).is_none())
+        if self.window(now).is_some() { None } else { self.trigger.as_ref() }
     }
 
     /// Returns whether the next round issues a probe, because no answer has earned a pass.
@@ -188,13 +188,14 @@ impl Outage {
         // A call that always fails must not be the only probe, or it would keep the fragile calls waiting.
         let last_fragile = outage.window(outage.issued_fragile).unwrap_or(outage.issued_fragile);
         let is_fragile_due = now.since(last_fragile) >= breaker.max_probe_interval() && outage.issued > last_fragile;
-        let probes_fragile =
-            queue.iter().all(Demand::is_fragile) || is_fragile_due && queue.iter().any(Demand::is_fragile);
+        let are_all_fragile = queue.iter().all(Demand::is_fragile);
+        let probes_fragile = are_all_fragile || (is_fragile_due && queue.iter().any(Demand::is_fragile));
         // Hand out the passes in the order of the queue.
-        let (mut left, mut passes) = (outage.max_passes(), Vec::new());
+        let mut left = outage.max_passes();
+        let mut passes = Vec::new();
         for demand in queue {
-            let count =
-                if outage.is_probing() && demand.is_fragile() != probes_fragile { 0 } else { demand.calls.min(left) };
+            let is_left_out_of_probe = outage.is_probing() && demand.is_fragile() != probes_fragile;
+            let count = if is_left_out_of_probe { 0 } else { demand.calls.min(left) };
             if count > 0 && demand.is_fragile() {
                 outage.issued_fragile = now;
             }

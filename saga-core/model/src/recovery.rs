@@ -98,7 +98,8 @@ impl Recovery {
     /// Returns the end of the lost period, if a run that starts `now` would recover unless its start was checked.
     pub(crate) fn loss_to_check(&self, now: Timestamp) -> Option<Timestamp> {
         // `now` is an estimate, and the store may record an earlier start.
-        self.was_unfinished_at(now.minus(PROPAGATION)).then_some(self.lost.until)
+        let earliest_start = now.minus(PROPAGATION);
+        if self.was_unfinished_at(earliest_start) { Some(self.lost.until) } else { None }
     }
 
     /// Returns the period in which work that was due at `time` may have happened already.

@@ -37,7 +37,8 @@ impl StepContract {
     /// Returns the module and the name of the step's function, which differs from its name if it declares `name`.
     #[doc(hidden)]
     pub const fn function(&self) -> (&'static str, &'static str) {
-        let (path, mut start) = (self.inputs.0.function, self.inputs.0.function.len());
+        let path = self.inputs.0.function;
+        let mut start = self.inputs.0.function.len();
         if path.is_empty() {
             return (self.module, self.name);
         }
@@ -70,7 +71,8 @@ impl StepContract {
 
     /// Returns the steps that can meet the requirement with this index. One of them is enough.
     pub(crate) const fn requirement(&self, index: usize) -> Option<&'static [StepName]> {
-        let (single, alternatives) = (self.requires, self.inputs.0.alternatives);
+        let single = self.requires;
+        let alternatives = self.inputs.0.alternatives;
         if index < single.len() {
             Some(core::slice::from_ref(&single[index]))
         } else if index - single.len() < alternatives.len() {

@@ -78,11 +78,13 @@ impl StepPolicy {
     /// Combines two policies. The values of `later` take precedence.
     #[doc(hidden)]
     pub fn followed_by(self, later: &StepPolicy) -> StepPolicy {
+        // A later `retry` also replaces an earlier `max_attempts`.
+        let earlier_max_attempts = if later.retry.is_some() { None } else { self.max_attempts };
         StepPolicy {
             timeout: later.timeout.or(self.timeout),
             total_timeout: later.total_timeout.or(self.total_timeout),
             retry: later.retry.or(self.retry),
-            max_attempts: later.max_attempts.or(self.max_attempts.filter(|_| later.retry.is_none())),
+            max_attempts: later.max_attempts.or(earlier_max_attempts),
             undo_retry: later.undo_retry.or(self.undo_retry),
             check_retry: later.check_retry.or(self.check_retry),
             limit: later.limit.or(self.limit),

@@ -49,7 +49,7 @@ impl RaisedTimeout {
     /// Returns the value that a worker with this `timeout` must keep, if longer attempts may still be in progress.
     pub fn outlasting(self, timeout: Duration, now: Timestamp) -> Option<RaisedTimeout> {
         let lowered = self.lowered.unwrap_or(now);
-        let matters = self.timeout > timeout && now <= lowered.plus(Self::ROLLOUT).plus(self.timeout);
-        matters.then_some(RaisedTimeout { lowered: Some(lowered), ..self })
+        let may_be_in_progress = self.timeout > timeout && now <= lowered.plus(Self::ROLLOUT).plus(self.timeout);
+        if may_be_in_progress { Some(RaisedTimeout { lowered: Some(lowered), ..self }) } else { None }
     }
 }

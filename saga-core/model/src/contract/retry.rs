@@ -140,8 +140,10 @@ impl Retry {
     /// An outage that is shorter than the start of the range cannot exhaust the policy. The time that the attempts
     /// themselves take is not included. The result saturates at `Duration::MAX`.
     pub fn total_delay(&self) -> RangeInclusive<Duration> {
-        let (base, cap) = (self.base.as_secs_f64(), self.cap.max(self.base).as_secs_f64());
-        let (factor, delays) = (self.factor.max(1.0), f64::from(self.times.saturating_sub(1)));
+        let base = self.base.as_secs_f64();
+        let cap = self.cap.max(self.base).as_secs_f64();
+        let factor = self.factor.max(1.0);
+        let delays = f64::from(self.times.saturating_sub(1));
         let seconds = if factor == 1.0 || self.base.is_zero() {
             base * delays
         } else {

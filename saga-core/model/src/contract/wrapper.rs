@@ -8,7 +8,8 @@ impl StepContract {
     pub const fn inheriting(self, wrapped: &StepContract) -> StepContract {
         let mut contract = StepContract { name: self.name, module: self.module, ..*wrapped };
         // `inputs.0` holds a contract's private fields.
-        let (own, fields) = (self.inputs.0, &mut contract.inputs.0);
+        let own = self.inputs.0;
+        let fields = &mut contract.inputs.0;
         (fields.function, fields.consumed) = (own.function, own.consumed);
         fields.declared_retries.step |= own.declared_retries.step;
         // The service is no faster under a shorter timeout.

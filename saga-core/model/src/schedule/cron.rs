@@ -81,7 +81,8 @@ impl Cron {
     /// Validates a new schedule. Stored ones only have to pass `Cron::calendar`, because earlier releases were laxer.
     #[doc(hidden)]
     pub fn validated_calendar(&self) -> Result<Calendar, CronError> {
-        let (text, calendar) = (&self.text, self.calendar()?);
+        let text = &self.text;
+        let calendar = self.calendar()?;
         if calendar.next(Timestamp(0)).is_none() {
             let advice = "for the last day of a month, write `L` as the day";
             return Err(CronError(format!("no date matches `{text}`: {advice}")));
@@ -159,7 +160,8 @@ impl Calendar {
     pub(crate) fn next(&self, after: Timestamp) -> Option<ScheduledTime> {
         let mut from = jiff::Timestamp::from_second(after.0.div_euclid(1_000_000).max(-1) + 1).ok()?;
         loop {
-            let (before, offset) = (self.zone.to_offset(from.checked_sub(SECOND).ok()?), self.zone.to_offset(from));
+            let before = self.zone.to_offset(from.checked_sub(SECOND).ok()?);
+            let offset = self.zone.to_offset(from);
             let first = |offset: Offset| self.pattern.find_next_occurrence(&offset.to_datetime(from), true).ok();
             // The clocks go forward at `from`, and a scheduled time is in the gap, as 02:30 is if 02:00 becomes 03:00.
             if self.skipped == Skipped::RunAfter && before < offset && first(before)? < offset.to_datetime(from) {

@@ -208,14 +208,17 @@ impl Plan {
     /// highest version among the live workers. A newer stored version takes precedence unless it was rolled back. It
     /// counts as rolled back if workers with that version were seen earlier, and none is left.
     pub fn outranks(&self, version: u32, running: Option<u32>) -> bool {
-        version < self.declared.version && (self.awaits_rollout || running >= Some(self.declared.version))
+        let is_newer = version < self.declared.version;
+        let is_rolled_back = !self.awaits_rollout && running < Some(self.declared.version);
+        is_newer && !is_rolled_back
     }
 
     /// Replaces the declaration. The backlog and any pause are kept.
     pub fn declare(&mut self, declared: Declaration, running: Option<u32>) {
         let is_unseen = self.awaits_rollout || declared.version > self.declared.version;
         self.awaits_rollout = is_unseen && running < Some(declared.version);
-        (self.declared, self.problem) = (declared, None);
+        self.declared = declared;
+        self.problem = None;
     }
 
     fn cursor(&self) -> Timestamp {
@@ -234,19 +237,23 @@ impl Plan {
 
     /// Returns whether a run should start as soon as the overlap policy allows.
     pub fn has_work(&self) -> bool {
-        !self.requested.is_empty() || self.paused.is_none() && !self.backlog.is_empty()
+        // A pause holds the backlog, but not a run that an operator has requested.
+        let has_active_backlog = self.paused.is_none() && !self.backlog.is_empty();
+        !self.requested.is_empty() || has_active_backlog
     }
 
     /// Returns whether a time up to `until` can still get a run.
     pub fn has_work_until(&self, until: Timestamp) -> bool {
         let queued = self.requested.iter().copied().chain(self.backlog.iter().map(|period| period.first));
-        queued.chain(self.upcoming().next().filter(|_| self.paused.is_none())).any(|time| time.instant() <= until)
+        let upcoming = if self.paused.is_none() { self.upcoming().next() } else { None };
+        queued.chain(upcoming).any(|time| time.instant() <= until)
     }
 
     /// Queues or skips the times that are due at `now`. `is_busy` is whether the previous run is still open.
     pub fn advance(&mut self, now: Timestamp, is_busy: bool) -> Result<(), CronError> {
         let calendar = self.declared.cron.calendar()?;
-        let (after, until) = (self.cursor(), now.min(self.declared.until));
+        let after = self.cursor();
+        let until = now.min(self.declared.until);
         // Never decrease `seen_until`, so that no time is repeated if the clock goes back.
         self.seen_until = self.seen_until.max(now);
         if self.paused.is_some() {
@@ -299,29 +306,35 @@ impl Plan {
 
     /// Removes and returns the next time of the backlog, if its run may start now, with the time of its backfill.
     pub fn take(&mut self, is_busy: bool) -> Option<(ScheduledTime, Option<Timestamp>)> {
-        if !self.has_work() || is_busy && self.declared.overlap != Overlap::SideBySide {
+        let must_wait = is_busy && self.declared.overlap != Overlap::SideBySide;
+        if !self.has_work() || must_wait {
             return None;
         }
-        self.requested.pop_front().map(|time| (time, None)).or_else(|| {
-            let period = self.backlog.pop_front()?;
-            if let Some(first) = period.times().nth(1) {
-                self.backlog.push_front(Period { first, ..period.clone() });
-            }
-            Some((period.first, period.backfilled))
-        })
+        if let Some(time) = self.requested.pop_front() {
+            return Some((time, None));
+        }
+        let period = self.backlog.pop_front()?;
+        if let Some(second) = period.times().nth(1) {
+            self.backlog.push_front(Period { first: second, ..period.clone() });
+        }
+        Some((period.first, period.backfilled))
     }
 
     /// Returns the first and the last time that may have got a run in this period.
     fn times_within(&self, lost: LostPeriod) -> Option<(Timestamp, Timestamp)> {
         let Declaration { cron, missed, missed_after, from, until, .. } = &self.declared;
-        let (calendar, start, late) = (cron.calendar().ok()?, from.minus(MICROSECOND), lost.since.minus(*missed_after));
+        let calendar = cron.calendar().ok()?;
+        let start = from.minus(MICROSECOND);
+        let late = lost.since.minus(*missed_after);
         let on_time = calendar.between(late.max(start), lost.until.min(*until));
         // Under `RunLast`, the last missed time before the period may also have got its run during the period.
         let made_up = match missed {
             Missed::RunLast => calendar.between(start, late.min(*until)).map(|(_, last)| (last, last)),
             Missed::RunNone | Missed::RunAll => None,
         };
-        Some((made_up.or(on_time)?.0.instant(), on_time.or(made_up)?.1.instant()))
+        let (first, _) = made_up.or(on_time)?;
+        let (_, last) = on_time.or(made_up)?;
+        Some((first.instant(), last.instant()))
     }
 
     /// Returns the times of a lost period, if the schedule may now skip some that it ran then.
@@ -352,37 +365,43 @@ impl Plan {
                 self.added = 1;
             }
             ScheduleAction::Backfill { from, to } => {
-                let (from, cron) = (from.max(self.declared.from), self.declared.cron.clone());
+                let from = from.max(self.declared.from);
+                let cron = self.declared.cron.clone();
                 let times = calendar?.between(from.minus(MICROSECOND), to.min(now).min(self.declared.until));
                 let (first, last) = times.ok_or("the schedule has no past occurrence in this period")?;
                 let period = Period { cron, first, last, backfilled: Some(now) };
-                if period.times().nth(LONGEST_BACKFILL).is_some() {
-                    return Err(format!(
-                        "the period has more than {LONGEST_BACKFILL} occurrences: backfill it in parts"
-                    ));
-                }
-                // Never queue a time twice: its key prevents a second run only until the first one is archived.
-                let is_new = |time: &ScheduledTime| !self.backlog.iter().any(|queued| queued.contains(*time));
-                let times: Vec<ScheduledTime> = period.times().filter(is_new).collect();
-                self.added = times.len();
-                // A time of a lost period may have had a run, so it needs that run's keys instead of new ones.
-                let lost = Vec::from_iter(
-                    recovery.into_iter().flat_map(Recovery::periods).filter_map(|lost| self.times_within(lost)),
-                );
-                let open = recovery.filter(|recovery| recovery.finished.is_none());
-                for time in times {
-                    let is_lost = lost.iter().any(|&(first, last)| (first..=last).contains(&time.instant()));
-                    if !is_lost && open.is_some_and(|open| time.instant() <= open.lost.until) {
-                        return Err(format!(
-                            "a lost backfill may have run {time} under other keys: reconcile the lost period and finish \
-                             the recovery, then backfill only the times for which the services have no effect"
-                        ));
-                    }
-                    self.queue(time, time, (!is_lost).then_some(now));
-                }
+                self.queue_backfill(&period, now, recovery)?;
             }
         }
         Ok(Some(self))
+    }
+
+    /// Adds the times of `period` to the backlog. Fails if there are too many, or if one may have run under other keys.
+    fn queue_backfill(&mut self, period: &Period, now: Timestamp, recovery: Option<&Recovery>) -> Result<(), String> {
+        if period.times().nth(LONGEST_BACKFILL).is_some() {
+            return Err(format!("the period has more than {LONGEST_BACKFILL} occurrences: backfill it in parts"));
+        }
+        // Never queue a time twice: its key prevents a second run only until the first one is archived.
+        let is_new = |time: &ScheduledTime| !self.backlog.iter().any(|queued| queued.contains(*time));
+        let times: Vec<ScheduledTime> = period.times().filter(is_new).collect();
+        self.added = times.len();
+
+        let lost_periods = recovery.into_iter().flat_map(Recovery::periods);
+        let lost_times = Vec::from_iter(lost_periods.filter_map(|lost| self.times_within(lost)));
+        let unfinished_recovery = recovery.filter(|recovery| recovery.finished.is_none());
+        for time in times {
+            let is_lost = lost_times.iter().any(|&(first, last)| (first..=last).contains(&time.instant()));
+            if !is_lost && unfinished_recovery.is_some_and(|recovery| time.instant() <= recovery.lost.until) {
+                return Err(format!(
+                    "a lost backfill may have run {time} under other keys: reconcile the lost period and finish \
+                     the recovery, then backfill only the times for which the services have no effect"
+                ));
+            }
+            // A time of a lost period may have had a run, so it needs that run's keys instead of new ones.
+            let backfilled = if is_lost { None } else { Some(now) };
+            self.queue(time, time, backfilled);
+        }
+        Ok(())
     }
 }
 
