@@ -1,7 +1,8 @@
 //! A definition reduced to the calls that a journal records, and to the orders in which they can occur.
 //!
 //! A *point* is a call in this graph. A *guard* is a `since` condition on an edge, which only runs that started with
-//! certain versions pass.
+//! certain versions pass. An *exit* is a way to leave a point: the call completes, the call is refused, or a fork
+//! starts one of its branches. A *part* is a `#[part]` function, whose nodes are inlined into its caller's graph.
 
 use super::guards::{Guard, Guards};
 use crate::contract::{Idempotency, Reversibility};
@@ -134,8 +135,18 @@ struct Point {
 }
 
 impl Point {
+    /// Returns the targets of each exit. The position in this sequence is the number of the exit.
     fn exits(&self) -> impl Iterator<Item = &Ids> {
         [&self.next, &self.next_if_refused].into_iter().chain(&self.next_by_branch)
+    }
+
+    /// Returns whether the point `id` can follow this one, through the error of a part or through `exit`.
+    fn leads_to(&self, id: &str, exit: Option<usize>) -> bool {
+        if self.next_if_a_part_fails.contains(id) {
+            return true;
+        }
+        let Some(exit) = exit else { return false };
+        self.exits().nth(exit).is_some_and(|targets| targets.contains(id))
     }
 }
 
@@ -146,21 +157,22 @@ pub(super) struct CallGraph(Vec<Point>);
 
 impl CallGraph {
     pub(super) fn of(definition: &Definition, guards: &Guards) -> CallGraph {
-        let nodes =
-            (0..definition.nodes.len()).filter_map(|node| Some((Place::Node(node), Call::at(definition, node)?)));
-        let edges = guards.iter().map(|(&(from, to), guard)| (Place::Edge(from, to), Call::Since(guard.clone())));
-        let calls = Vec::from_iter(nodes.chain(edges));
-        let mut ids = BTreeMap::new();
-        let mut counts = BTreeMap::new();
-        for (place, call) in &calls {
-            let name = call.name().map_or_else(|| call.to_string(), str::to_owned);
-            let count = counts.entry(name.clone()).and_modify(|count| *count += 1).or_insert(1);
-            ids.insert(*place, if *count == 1 { name } else { format!("{name} #{count}") });
+        let mut calls = Vec::new();
+        for node in 0..definition.nodes.len() {
+            if let Some(call) = Call::at(definition, node) {
+                calls.push((Place::Node(node), call));
+            }
         }
+        for (&(from, to), guard) in guards {
+            calls.push((Place::Edge(from, to), Call::Since(guard.clone())));
+        }
+        let ids = assign_ids(&calls);
         CallGraph(calls.into_iter().map(|(place, call)| point(definition, &ids, place, call)).collect())
     }
 
-    /// Returns the graph of the runs that can pass these guards, without the guards.
+    /// Returns the graph as one run sees it. `passes` tells which guards that run passes.
+    ///
+    /// The result has no guards, and none of the calls that only the other guards lead to.
     pub(super) fn resolved(&self, passes: impl Fn(&Guard) -> bool) -> CallGraph {
         let points = BTreeMap::from_iter(self.0.iter().map(|point| (&point.at, point)));
         let mut resolved = Vec::new();
@@ -172,8 +184,11 @@ impl CallGraph {
                 *ids = past_guards(&points, &passes, std::mem::take(ids), Some(&mut failing));
             }
             point.next_if_a_part_fails = past_guards(&points, &passes, failing, None);
-            let targets = point.exits().flatten().chain(&point.next_if_a_part_fails);
-            open.extend(targets.filter(|&id| reached.insert(id.clone())).map(|id| points[id].clone()));
+            for id in point.exits().flatten().chain(&point.next_if_a_part_fails) {
+                if reached.insert(id.clone()) {
+                    open.push_back(points[id].clone());
+                }
+            }
             resolved.push(point);
         }
         CallGraph(resolved)
@@ -190,37 +205,68 @@ impl CallGraph {
 
     /// Returns the last two calls of a shortest sequence that only this graph allows.
     pub(super) fn first_path_missing_in(&self, other: &CallGraph) -> Option<(&Call, &Call)> {
-        // Each pair has one of our points, and the points of `other` to which the same calls lead.
+        // Search breadth-first. Each item is a point of this graph with its counterparts: the points of `other` to
+        // which the same sequence of calls leads.
         let mut open = VecDeque::from([(self.0.first()?, Vec::from_iter(other.0.first()))]);
         let mut seen = BTreeSet::new();
-        while let Some((from, theirs)) = open.pop_front() {
-            if !seen.insert((&from.at, Vec::from_iter(theirs.iter().map(|point| &point.at)))) {
+        while let Some((from, counterparts)) = open.pop_front() {
+            let counterpart_ids = Vec::from_iter(counterparts.iter().map(|point| &point.at));
+            if !seen.insert((&from.at, counterpart_ids)) {
                 continue;
             }
-            let exits = from.exits().enumerate().map(|(exit, ids)| (Some(exit), ids));
-            for (exit, ids) in exits.chain([(None, &from.next_if_a_part_fails)]) {
-                let leads_to = |point: &Point, id: &str| {
-                    point.next_if_a_part_fails.contains(id)
-                        || exit.and_then(|exit| point.exits().nth(exit)).is_some_and(|ids| ids.contains(id))
-                };
-                for to in self.0.iter().filter(|point| ids.contains(&point.at)) {
-                    let same_call = other.0.iter().filter(|next| next.call == to.call);
-                    let matching =
-                        Vec::from_iter(same_call.filter(|next| theirs.iter().any(|point| leads_to(point, &next.at))));
-                    if !matching.is_empty() {
-                        open.push_back((to, matching));
-                    } else if exit.is_some() {
+            for (exit, targets) in from.exits().enumerate() {
+                for to in self.points_with(targets) {
+                    let matching = other.points_after(&counterparts, Some(exit), &to.call);
+                    if matching.is_empty() {
                         return Some((&from.call, &to.call));
                     }
+                    open.push_back((to, matching));
+                }
+            }
+            // A part may add or remove an error of its own, so `other` need not have these paths.
+            for to in self.points_with(&from.next_if_a_part_fails) {
+                let matching = other.points_after(&counterparts, None, &to.call);
+                if !matching.is_empty() {
+                    open.push_back((to, matching));
                 }
             }
         }
         None
     }
+
+    /// Returns the points with these IDs, in the order of the graph.
+    fn points_with<'a>(&'a self, ids: &'a Ids) -> impl Iterator<Item = &'a Point> {
+        self.0.iter().filter(move |point| ids.contains(&point.at))
+    }
+
+    /// Returns the points that make `call` directly after one of `sources`, through the error of a part or `exit`.
+    fn points_after(&self, sources: &[&Point], exit: Option<usize>, call: &Call) -> Vec<&Point> {
+        let mut found = Vec::new();
+        for point in &self.0 {
+            if point.call == *call && sources.iter().any(|source| source.leads_to(&point.at, exit)) {
+                found.push(point);
+            }
+        }
+        found
+    }
 }
 
-/// Replaces each guard among `open` with the calls after it, or with none. The calls after a part's error go to
-/// `failing`, if it is given.
+/// Gives each call a unique ID. For example, two calls of the step `pay` get `pay` and `pay #2`.
+fn assign_ids(calls: &[(Place, Call)]) -> BTreeMap<Place, String> {
+    let mut ids = BTreeMap::new();
+    let mut counts = BTreeMap::<String, usize>::new();
+    for (place, call) in calls {
+        let name = call.name().map_or_else(|| call.to_string(), str::to_owned);
+        let count = counts.entry(name.clone()).or_default();
+        *count += 1;
+        let id = if *count == 1 { name } else { format!("{name} #{count}") };
+        ids.insert(*place, id);
+    }
+    ids
+}
+
+/// Replaces each guard among `open` with the calls after it if the run passes it, and otherwise drops it. The calls
+/// after a part's error go to `failing`, if it is given.
 fn past_guards(
     points: &BTreeMap<&String, &Point>,
     passes: impl Fn(&Guard) -> bool,
@@ -237,15 +283,22 @@ fn past_guards(
         match &point.call {
             Call::Since(guard) if passes(guard) => {
                 open.extend(point.next.iter().cloned());
-                failing.as_deref_mut().unwrap_or(&mut open).extend(point.next_if_a_part_fails.iter().cloned());
+                let after_an_error = point.next_if_a_part_fails.iter().cloned();
+                match failing.as_deref_mut() {
+                    Some(failing) => failing.extend(after_an_error),
+                    None => open.extend(after_an_error),
+                }
             }
             Call::Since(_) => {}
-            _ => _ = calls.insert(id),
+            _ => {
+                calls.insert(id);
+            }
         }
     }
     calls
 }
 
+/// A place in the definition that can become a point. A call is at a node, and a guard is on an edge.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Place {
     Node(usize),
@@ -271,45 +324,79 @@ enum Path {
     Normal,
     /// The call was refused, and parts only pass its error on.
     Refused,
+    /// A part has returned an error of its own.
     PartFailed,
+}
+
+impl Path {
+    /// Returns the state of the path after a node that makes no call.
+    fn after(self, kind: &NodeKind) -> Path {
+        let is_error_of_part = *kind == NodeKind::Branch(PART_FAILS);
+        match self {
+            Path::Normal if is_error_of_part => Path::PartFailed,
+            Path::Refused if !is_error_of_part => Path::Normal,
+            _ => self,
+        }
+    }
+}
+
+/// Finds the points that directly follow one point. It skips the nodes that make no call, such as an `if`.
+struct NextPoints<'a> {
+    definition: &'a Definition,
+    ids: &'a BTreeMap<Place, String>,
+    /// The points that any search so far has reached through a part's own error.
+    after_part_errors: Ids,
+}
+
+impl NextPoints<'_> {
+    /// Returns the first point on each path from `starts`, except those that it adds to `after_part_errors`.
+    fn search(&mut self, starts: Vec<Place>, path: Path) -> Ids {
+        let mut open = Vec::from_iter(starts.into_iter().map(|place| (place, path)));
+        let mut found = Ids::new();
+        let mut seen = BTreeSet::new();
+        while let Some((place, path)) = open.pop() {
+            if let Some(id) = self.ids.get(&place) {
+                if path == Path::PartFailed {
+                    self.after_part_errors.insert(id.clone());
+                } else {
+                    found.insert(id.clone());
+                }
+                continue;
+            }
+            if !seen.insert((place, path)) {
+                continue;
+            }
+            let path = match place {
+                Place::Node(node) => path.after(&self.definition.nodes[node].kind),
+                Place::Edge(..) => path,
+            };
+            for next in place.successors(self.definition, None) {
+                open.push((next, path));
+            }
+        }
+        found
+    }
 }
 
 /// Builds the point at a place. `ids` has the IDs of all points.
 fn point(definition: &Definition, ids: &BTreeMap<Place, String>, place: Place, call: Call) -> Point {
-    let mut next_if_a_part_fails = Ids::new();
-    let mut first_points = |from: Vec<Place>, path: Path| {
-        let mut open = Vec::from_iter(from.into_iter().map(|place| (place, path)));
-        let mut found = Ids::new();
-        let mut seen = BTreeSet::new();
-        while let Some((place, mut path)) = open.pop() {
-            if let Some(id) = ids.get(&place) {
-                if path == Path::PartFailed { &mut next_if_a_part_fails } else { &mut found }.insert(id.clone());
-            } else if seen.insert((place, path)) {
-                if let Place::Node(node) = place {
-                    path = match (path, definition.nodes[node].kind == NodeKind::Branch(PART_FAILS)) {
-                        (Path::Normal, true) => Path::PartFailed,
-                        (Path::Refused, false) => Path::Normal,
-                        _ => path,
-                    };
-                }
-                open.extend(place.successors(definition, None).into_iter().map(|next| (next, path)));
-            }
-        }
-        found
-    };
+    let mut next_points = NextPoints { definition, ids, after_part_errors: Ids::new() };
     let exits = |follow| place.successors(definition, follow);
     let mut next = Ids::new();
     let mut next_if_refused = Ids::new();
     let mut next_by_branch = Vec::new();
     match call {
         Call::Fork(_) => {
-            next_by_branch.extend(exits(None).into_iter().map(|edge| first_points(vec![edge], Path::Normal)))
+            for edge in exits(None) {
+                next_by_branch.push(next_points.search(vec![edge], Path::Normal));
+            }
         }
         Call::Step { .. } | Call::Child { .. } => {
-            next = first_points(exits(Some(Follow::Done)), Path::Normal);
-            next_if_refused = first_points(exits(Some(Follow::Refused)), Path::Refused);
+            next = next_points.search(exits(Some(Follow::Done)), Path::Normal);
+            next_if_refused = next_points.search(exits(Some(Follow::Refused)), Path::Refused);
         }
-        _ => next = first_points(exits(None), Path::Normal),
+        _ => next = next_points.search(exits(None), Path::Normal),
     }
+    let next_if_a_part_fails = next_points.after_part_errors;
     Point { at: ids[&place].clone(), call, next, next_if_refused, next_by_branch, next_if_a_part_fails }
 }

@@ -20,8 +20,12 @@ pub(super) struct Guard {
 impl Guard {
     /// Returns whether a run that started with these versions of the saga and its parts takes the edge.
     pub(super) fn passes(&self, version: u32, parts: &BTreeMap<String, u32>) -> bool {
-        let started = self.part.as_ref().map_or(version, |part| parts.get(part).copied().unwrap_or(1));
-        self.answer == (started >= self.version)
+        let started_with = match &self.part {
+            Some(part) => parts.get(part).copied().unwrap_or(1),
+            None => version,
+        };
+        let answer_for_run = started_with >= self.version;
+        answer_for_run == self.answer
     }
 }
 
@@ -39,6 +43,7 @@ fn collect(body: &SinceCalls, part: Option<&str>, first: usize, guards: &mut Gua
     if let Some((name, _, body)) = body.versioned {
         return collect(body, Some(name), first, guards);
     }
+    // For each node of this body, its index after the parts are inlined.
     let mut inlined = Vec::new();
     let mut next = first;
     for node in 0..body.nodes {
@@ -56,5 +61,9 @@ fn collect(body: &SinceCalls, part: Option<&str>, first: usize, guards: &mut Gua
 
 /// Counts the calls of `since` that refer to the saga's version.
 pub(super) fn count_for_saga(body: &SinceCalls) -> usize {
-    body.own.len() + body.part_calls.iter().map(|(_, called)| count_for_saga(&body.parts[*called])).sum::<usize>()
+    let mut count = body.own.len();
+    for &(_, called) in body.part_calls {
+        count += count_for_saga(&body.parts[called]);
+    }
+    count
 }

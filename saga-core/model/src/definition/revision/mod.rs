@@ -3,6 +3,8 @@
 //! A release of a library changes the sagas that call its parts, and their old code no longer exists. A store or a lock
 //! file therefore keeps a [`Revision`], with which later code finds out whether it can continue the open runs. It is
 //! the counterpart of `continues`, which compares two bodies at compile time.
+//!
+//! A *part* is a `#[part]` function. A *guard* is a `since` condition, on the version of the saga or of a part.
 
 mod calls;
 mod difference;
@@ -50,14 +52,17 @@ impl Revision {
     /// Like `can_continue`, but also for the runs of the earlier parts that `old` continues. For the revisions of a
     /// part, pass no `version`: any saga may call it.
     pub fn can_replace(&self, old: &Revision, version: Option<u32>) -> Result<(), Difference> {
-        let of_saga = self.guards().chain(old.guards()).filter(|guard| guard.part.is_none()).map(|guard| guard.version);
-        for version in version.map_or_else(|| BTreeSet::from_iter(of_saga.chain([1])), |only| [only].into()) {
+        let saga_versions = match version {
+            Some(version) => BTreeSet::from([version]),
+            None => self.distinct_saga_versions(old),
+        };
+        let part_changes = old.part_changes();
+        for version in saga_versions {
             self.can_continue(old, version)?;
-            for (part, added_in) in
-                BTreeSet::from_iter(old.guards().filter_map(|guard| Some((guard.part.as_ref()?, guard.version))))
-            {
+            // If a versioned part calls `since(cx, 3)`, `old` also continues the runs of version 2 of that part.
+            for &(part, added_in) in &part_changes {
                 let mut parts = old.parts.clone();
-                parts.insert(part.clone(), added_in.saturating_sub(1));
+                parts.insert(part.to_owned(), added_in.saturating_sub(1));
                 self.compare(old, version, &parts)?;
             }
         }
@@ -98,7 +103,9 @@ impl Revision {
         if let Some((part, version)) = old.newer_part(self) {
             return Err(Difference::older_part(part, version));
         }
-        if self.saga_conditions < old.saga_conditions && self.newer_part(old).is_some() {
+        // If a part gets its own `version`, a `since` inside it no longer refers to the saga's version.
+        let has_fewer_saga_conditions = self.saga_conditions < old.saga_conditions;
+        if has_fewer_saga_conditions && self.newer_part(old).is_some() {
             return Err(Difference::rescoped());
         }
         let passes = |guard: &Guard| guard.passes(version, parts);
@@ -117,17 +124,45 @@ impl Revision {
         if let Some((earlier, call)) = before.first_path_missing_in(&after) {
             return Err(Difference::order(call, "no longer follows", earlier));
         }
-        after
-            .first_path_missing_in(&before)
-            .map_or(Ok(()), |(earlier, call)| Err(Difference::order(call, "can now follow", earlier)))
+        if let Some((earlier, call)) = after.first_path_missing_in(&before) {
+            return Err(Difference::order(call, "can now follow", earlier));
+        }
+        Ok(())
+    }
+
+    /// Returns version 1, and each saga version at which a guard of either revision changes its answer.
+    fn distinct_saga_versions(&self, old: &Revision) -> BTreeSet<u32> {
+        let mut versions = BTreeSet::from([1]);
+        for guard in self.guards().chain(old.guards()) {
+            if guard.part.is_none() {
+                versions.insert(guard.version);
+            }
+        }
+        versions
+    }
+
+    /// Returns the name and the version for each guard that refers to the version of a part.
+    fn part_changes(&self) -> BTreeSet<(&str, u32)> {
+        let mut changes = BTreeSet::new();
+        for guard in self.guards() {
+            if let Some(part) = &guard.part {
+                changes.insert((part.as_str(), guard.version));
+            }
+        }
+        changes
     }
 
     fn guards(&self) -> impl Iterator<Item = &Guard> {
         self.calls.iter().filter_map(|call| if let Call::Since(guard) = call { Some(guard) } else { None })
     }
 
+    /// Returns the first part that `other` has in a lower version, or does not list, with its version here.
     fn newer_part(&self, other: &Revision) -> Option<(&str, u32)> {
-        let newer = self.parts.iter().find(|(part, version)| other.parts.get(*part) < Some(version));
-        newer.map(|(part, version)| (part.as_str(), *version))
+        for (part, version) in &self.parts {
+            if other.parts.get(part).is_none_or(|other_version| other_version < version) {
+                return Some((part.as_str(), *version));
+            }
+        }
+        None
     }
 }
