@@ -1,5 +1,8 @@
 //! The structure of a definition: which nodes call the same step, and how branches and blocks nest.
 //!
+//! A *fork* starts concurrent branches, and a *race* is a fork whose losing branches are undone. A *step* is identified
+//! by the first node that calls it.
+//!
 //! A scope is a fork or an `undo_on_error!` block. Nodes are in source order, so each scope is a range of nodes: from
 //! the fork to its last `Joined`, or from the block's first marker to its last. `Layout` uses arrays of integers to
 //! save compile time: when the compiler stores a constant, it validates each element of any other array.
@@ -14,6 +17,7 @@ use crate::definition::{Definition, LONGEST_BODY, NodeKind};
 const NONE: u16 = u16::MAX;
 const SLOTS: usize = 2 * LONGEST_BODY;
 
+/// Decodes an element of the arrays in [`Layout`], where [`NONE`] stands for no node.
 const fn node(number: u16) -> Option<usize> {
     if number == NONE { None } else { Some(number as usize) }
 }
@@ -92,7 +96,9 @@ impl Layout {
                     if index > 0 && nodes[index - 1].kind.is_mark(RACE) {
                         layout.races = layout.races.with(index);
                     }
-                    (scope, layout.last[index]) = (index as u16, count as u16 - 1);
+                    // The scope extends to the end of the body until `close` finds its last node.
+                    scope = index as u16;
+                    layout.last[index] = count as u16 - 1;
                 }
                 NodeKind::BranchEnd => layout.branch_ends = layout.branch_ends.with(index),
                 // There may be one `Joined` for each combination of branch outcomes.
@@ -100,7 +106,9 @@ impl Layout {
                 NodeKind::Joined if scope != NONE => scope = layout.close(scope as usize, index),
                 NodeKind::Value(_) if kind.is_mark(BLOCK) => {
                     layout.blocks = layout.blocks.with(index);
-                    (scope, layout.last[index]) = (index as u16, count as u16 - 1);
+                    // The scope extends to the end of the body until `close` finds its last node.
+                    scope = index as u16;
+                    layout.last[index] = count as u16 - 1;
                 }
                 NodeKind::Value(_) if scope != NONE && kind.is_mark(BLOCK_FAILED) => {
                     scope = layout.close(scope as usize, index);
@@ -138,7 +146,9 @@ impl Layout {
                 && let Some(name) = contract.consumed(index)
             {
                 let new = self.steps_named(definition, name).without(consumed);
-                (steps, consumed, index) = (steps.or(new), consumed.or(new), index + 1);
+                steps = steps.or(new);
+                consumed = consumed.or(new);
+                index += 1;
             }
         }
         consumed
@@ -151,6 +161,7 @@ impl Layout {
 
     /// Records the branch of the node `index`, whose innermost scope begins at the node `scope`.
     const fn add_to_branch(&mut self, definition: &Definition, index: usize, scope: usize) {
+        // Find the previous node of the same scope. If a nested scope ends just before `index`, that is its first node.
         let mut previous = index - 1;
         while previous != scope && self.scope[previous] as usize != scope {
             previous = self.scope[previous] as usize;
@@ -169,6 +180,7 @@ impl Layout {
     /// Ends a scope at the node `last`, and returns the scope around it.
     const fn close(&mut self, scope: usize, last: usize) -> u16 {
         self.last[scope] = last as u16;
+        // A fork over a collection, such as `all!`, has only one branch in the graph, which stands for every item.
         let ends = self.ends_of(scope);
         if let Some(end) = ends.first()
             && ends.len() == 1
@@ -179,6 +191,7 @@ impl Layout {
         self.scope[scope]
     }
 
+    /// Records which step the node `index` calls. If no earlier node calls that step, this node will represent it.
     const fn add_call(&mut self, definition: &Definition, index: usize, contract: &StepContract) {
         let slot = self.slot(definition, contract.name);
         self.step[index] = index as u16;
@@ -190,6 +203,7 @@ impl Layout {
         // Versions of one child may have different functions.
         let functions: &[&str] =
             if matches!(definition.nodes[index].kind, NodeKind::Step(_)) { &[contract.function().1] } else { &[] };
+        // Walk the list of the steps with this name. If none of them is this step, append it, which ends the loop.
         while !is_declared_as(definition, step, contract.module, functions) {
             if self.next_same_name[step] == NONE {
                 self.next_same_name[step] = index as u16;
@@ -207,7 +221,8 @@ impl Layout {
         let mut slot = 0;
         let mut bytes = name.as_bytes();
         while let [byte, rest @ ..] = bytes {
-            (slot, bytes) = ((slot * 131 + *byte as usize * 7) % SLOTS, rest);
+            slot = (slot * 131 + *byte as usize * 7) % SLOTS;
+            bytes = rest;
         }
         while self.by_name[slot] != NONE && !same_text(definition.name_at(self.by_name[slot] as usize), name) {
             slot = (slot + 1) % SLOTS;
@@ -225,7 +240,8 @@ impl Layout {
         let mut steps = NodeSet::NONE;
         let mut step = self.by_name[self.slot(definition, name)];
         while step != NONE {
-            (steps, step) = (steps.with(step as usize), self.next_same_name[step as usize]);
+            steps = steps.with(step as usize);
+            step = self.next_same_name[step as usize];
         }
         steps
     }
@@ -270,14 +286,14 @@ impl Layout {
 
     /// Returns the ends of a fork's branches, without those of nested forks.
     pub(super) const fn ends_of(&self, fork: usize) -> NodeSet {
-        let mut all = self.branch_ends.and(self.inside(fork));
-        let mut own = NodeSet::NONE;
-        while let Some(end) = all.pop() {
+        let mut candidates = self.branch_ends.and(self.inside(fork));
+        let mut ends = NodeSet::NONE;
+        while let Some(end) = candidates.pop() {
             if self.scope[end] as usize == fork {
-                own = own.with(end);
+                ends = ends.with(end);
             }
         }
-        own
+        ends
     }
 
     /// Returns the nodes of an enclosing fork that may run concurrently with `index`.
@@ -285,15 +301,20 @@ impl Layout {
         if index == fork || self.per_item.has(fork) {
             return self.inside(fork);
         }
+        // If the node is in a nested scope, go up to the node that begins that scope directly in the fork.
         while self.scope[index] as usize != fork {
             index = self.scope[index] as usize;
         }
+        // Find the range of that node's own branch. All other nodes of the fork are concurrent with it.
         let first = self.branch[index];
         let mut last = index;
-        while last < self.last[fork] as usize
-            && (self.scope[last + 1] as usize != fork || self.branch[last + 1] == first)
-        {
-            last += 1;
+        while last < self.last[fork] as usize {
+            let next = last + 1;
+            let starts_another_branch = self.scope[next] as usize == fork && self.branch[next] != first;
+            if starts_another_branch {
+                break;
+            }
+            last = next;
         }
         self.inside(fork).without(NodeSet::range(first as usize, last))
     }
@@ -328,7 +349,12 @@ impl Layout {
         let mut enclosing = self.scope[index];
         while enclosing != NONE {
             let scope = enclosing as usize;
-            if self.races.has(scope) || (self.blocks.has(scope) && self.can_fail_after(definition, scope, index)) {
+            let may_undo = if self.blocks.has(scope) {
+                self.can_fail_after(definition, scope, index)
+            } else {
+                self.races.has(scope)
+            };
+            if may_undo {
                 found = Some(scope);
             }
             enclosing = self.scope[scope];
@@ -336,6 +362,8 @@ impl Layout {
         found
     }
 
+    /// Returns whether an `undo_on_error!` block can still fail once its node `index` has completed: later on the same
+    /// path, or in a concurrent branch inside the block.
     pub(super) const fn can_fail_after(&self, definition: &Definition, block: usize, index: usize) -> bool {
         let inside = self.inside(block);
         let failed = self.last_of(block);

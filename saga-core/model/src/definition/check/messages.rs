@@ -183,6 +183,7 @@ impl Checked {
         self.analysis.layout.concurrent_with(node, self.analysis.layout.forks).has(pivot)
     }
 
+    /// Builds the message for a call whose refusal would fail the saga after the pivot.
     const fn refused_after(&self, call: usize, pivot: usize, lines: &[u32]) -> Text {
         let definition = self.definition;
         let kind = &self.definition.nodes[call].kind;
@@ -191,7 +192,8 @@ impl Checked {
         let Some(contract) = kind.contract() else { return Text::of(&[]) };
         let is_child = self.is_child(call);
         let text = Text::of(&[if is_child { "the child `" } else { "`" }, name, "` may be refused "]);
-        let (is_concurrent, is_in_a_loop) = (self.is_concurrent(call, pivot), call <= pivot);
+        let is_concurrent = self.is_concurrent(call, pivot);
+        let is_in_a_loop = call <= pivot;
         let text = match (is_concurrent, is_in_a_loop) {
             (true, _) if call == pivot => text.and(&["for one item after its irreversible effect for another"]),
             (true, _) => text.and(&["after the irreversible `", other, "` of another branch"]),
@@ -228,6 +230,7 @@ impl Checked {
         if is_later { text.and(&[OK_UNDOES_NOTHING]) } else { text }
     }
 
+    /// Returns whether the body can go on to an irreversible call after this call is refused, as a fallback does.
     const fn continues_when_refused(&self, call: usize) -> bool {
         let definition = self.definition;
         let pivots = self.analysis.layout.pivots;
@@ -237,6 +240,7 @@ impl Checked {
             && definition.reach(NodeSet::one(next), NodeSet::NONE, Follow::Done).meets(pivots)
     }
 
+    /// Returns whether the `requires(..)` of `call` names the step that `other` calls.
     const fn requires(&self, call: usize, other: usize) -> bool {
         let Some(contract) = self.definition.nodes[call].kind.contract() else { return false };
         let mut number = 0;
@@ -252,6 +256,7 @@ impl Checked {
         false
     }
 
+    /// Builds the message for a call that cannot be undone, inside a race or block that may need to undo it.
     const fn outlives(&self, call: usize, scope: usize) -> Text {
         let name = self.definition.name_at(call);
         let kind = &self.definition.nodes[call].kind;
@@ -277,12 +282,14 @@ impl Checked {
         }])
     }
 
+    /// Builds the message for an unmet requirement with alternatives, as in `requires(a | b)`.
     const fn all_unmet(&self, call: usize, steps: &[StepName], lines: &[u32]) -> Text {
-        let (mut text, mut places) = (Text::of(&["`", self.definition.name_at(call), "` requires `"]), Text::of(&[]));
+        let mut text = Text::of(&["`", self.definition.name_at(call), "` requires `"]);
+        let mut places = Text::of(&[]);
         let mut rest = steps;
         while let [step, others @ ..] = rest {
-            text = text
-                .and(&[step.name, if others.is_empty() { "`, but a path to it has none of them" } else { "` or `" }]);
+            let after_name = if others.is_empty() { "`, but a path to it has none of them" } else { "` or `" };
+            text = text.and(&[step.name, after_name]);
             if let Some(first) = self.analysis.layout.find_step(self.definition, call, *step) {
                 places = self.called_at(places, first, lines);
             }
@@ -295,6 +302,7 @@ impl Checked {
         ])
     }
 
+    /// Builds the message for an unmet requirement of the single step `id`.
     const fn unmet(&self, call: usize, id: StepName, lines: &[u32]) -> Text {
         let definition = self.definition;
         let layout = &self.analysis.layout;

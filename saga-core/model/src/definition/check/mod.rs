@@ -3,6 +3,10 @@
 //! Everything here is a `const fn`. Constant evaluation is slow and has a budget, so each analysis is a few passes over
 //! the nodes, with bit sets as its values. `rules` finds errors, `messages` has their texts, and `warnings` finds code
 //! that is legal but probably wrong.
+//!
+//! A *part* is a `#[part]` function, whose nodes are inlined into its caller's graph. Generated code knows only the
+//! body as it is *written*, before inlining. In the methods of [`Checked`], `index` is a written node, and `node` is an
+//! inlined one. A *turn* is one execution of an endless saga's body, up to `continue_as_new`.
 
 mod layout;
 mod messages;
@@ -63,18 +67,19 @@ impl Checked {
             if let Note::Keeps(items) = note {
                 keeps = items;
             }
-            (is_incomplete, rest) = (is_incomplete || matches!(note, Note::Incomplete), others);
+            is_incomplete |= matches!(note, Note::Incomplete);
+            rest = others;
         }
         let analysis = Analysis::of(definition, notes);
         let mut violating = NodeSet::NONE;
-        let mut turns = NodeSet::NONE;
+        let mut turn_ends = NodeSet::NONE;
         let mut node = 0;
         let count = if is_incomplete { 0 } else { definition.nodes.len() };
         while node < count {
             if analysis.violation(definition, node).is_some() {
                 violating = violating.with(node);
             } else if matches!(&definition.nodes[node].kind, kind @ NodeKind::Value(_) if kind.is_mark(AGAIN)) {
-                turns = turns.with(node);
+                turn_ends = turn_ends.with(node);
             }
             node += 1;
         }
@@ -90,10 +95,10 @@ impl Checked {
             is_incomplete,
         };
         checked.provisional = checked.provisional_calls();
-        if !turns.is_empty() {
+        if !turn_ends.is_empty() {
             let search = Search::of_turn(&checked);
             let mut open_turns = NodeSet::NONE;
-            while let Some(end) = turns.pop() {
+            while let Some(end) = turn_ends.pop() {
                 if !search.open_undos(end).is_empty() {
                     open_turns = open_turns.with(end);
                 }
@@ -130,6 +135,7 @@ impl Checked {
         index
     }
 
+    /// Returns the inlined nodes for the written node `index`: all nodes of the part that it calls, or else just one.
     const fn nodes(&self, index: usize) -> NodeSet {
         let (first, last) = self.node_range(index);
         NodeSet::range(first, last)
@@ -168,6 +174,7 @@ impl Checked {
     #[doc(hidden)]
     pub const fn at_with_lines(&self, index: usize, source: &str, lines: &[u32]) {
         if self.violating.is_empty() {
+            // Provisional effects are checked only in a body that has no other error.
             if !self.provisional.is_empty() && self.open_turns.is_empty() && !self.is_incomplete {
                 self.check_provisional(self.provisional.and(self.nodes(index)), lines);
             }

@@ -4,7 +4,8 @@
 //! the effects of its completed steps in place. Those steps may be in the failing branch or in a branch that succeeded.
 //!
 //! A step *consumes* an effect by taking its `Done<..>` by value. To *settle* an effect is to consume or undo it. A
-//! *turn* is one execution of an endless saga's body, up to `continue_as_new`.
+//! *turn* is one execution of an endless saga's body, up to `continue_as_new`. A *pivot* is an irreversible step. A
+//! *note* is a fact that the macro has recorded about the body, such as which effect an `undo` settles.
 
 use super::Checked;
 use super::layout::Layout;
@@ -116,7 +117,8 @@ impl<'a> Search<'a> {
         let mut keeps = self.checked.keeps;
         let open = self.open[end].any;
         while let [keep, others @ ..] = keeps {
-            (kept, keeps) = (kept.or(self.layout.steps_named(self.definition, keep.step)), others);
+            kept = kept.or(self.layout.steps_named(self.definition, keep.step));
+            keeps = others;
         }
         let mut open = open.without(self.layout.calls_of(kept, open));
         let mut hidden = self.layout.calls_of(self.layout.hidden, open);
@@ -162,36 +164,49 @@ impl<'a> Search<'a> {
         after.keeps_or_repeats(compound.first, repeats)
     }
 
+    /// Evaluates a finished search after the failure of the compound whose first node is `compound`.
     const fn keeps_or_repeats(&self, compound: usize, repeats: bool) -> bool {
-        let mut left = NodeSet::NONE;
+        let compensable = self.open_compensable_calls();
         let mut reached = self.reached;
-        while let Some(node) = reached.pop() {
-            left = left.or(self.open[node].any);
-        }
-        let mut compensable = NodeSet::NONE;
-        while let Some(call) = left.pop() {
-            if matches!(self.definition.nodes[call].kind.contract(), Some(contract) if contract.is_compensable()) {
-                compensable = compensable.with(call);
-            }
-        }
-        reached = self.reached;
         while let Some(node) = reached.pop() {
             let open = self.open[node].any;
             let kind = &self.definition.nodes[node].kind;
             let ends_turn = kind.is_mark(AGAIN);
-            let lasting = open.without(compensable);
-            let keeps =
-                matches!(kind, NodeKind::Return(Returned::Ok | Returned::Either)) || self.layout.pivots.has(node);
-            if open.meets(compensable) && (keeps || ends_turn || node == compound) {
+
+            // An effect with an undo must be settled before it becomes final, and before the compound runs again.
+            let may_succeed = matches!(kind, NodeKind::Return(Returned::Ok | Returned::Either));
+            let makes_effects_final = may_succeed || ends_turn || self.layout.pivots.has(node);
+            let must_be_settled = makes_effects_final || node == compound;
+            if must_be_settled && open.meets(compensable) {
                 return true;
             }
+
+            // An effect without an undo may stay, but must not be made a second time.
+            let lasting = open.without(compensable);
             let calls_again = kind.contract().is_some()
                 && !self.layout.calls_of(NodeSet::one(self.layout.step_at(node)), lasting).is_empty();
-            if repeats && !lasting.is_empty() && (ends_turn || calls_again) {
+            let may_run_again = ends_turn || calls_again;
+            if repeats && may_run_again && !lasting.is_empty() {
                 return true;
             }
         }
         false
+    }
+
+    /// Returns the compensable calls whose effects are open at any node that the search has reached.
+    const fn open_compensable_calls(&self) -> NodeSet {
+        let mut open = NodeSet::NONE;
+        let mut reached = self.reached;
+        while let Some(node) = reached.pop() {
+            open = open.or(self.open[node].any);
+        }
+        let mut compensable = NodeSet::NONE;
+        while let Some(call) = open.pop() {
+            if matches!(self.definition.nodes[call].kind.contract(), Some(contract) if contract.is_compensable()) {
+                compensable = compensable.with(call);
+            }
+        }
+        compensable
     }
 
     /// Iterates over the nodes from `first` to `last` until it reaches a fixed point.
@@ -230,10 +245,12 @@ impl<'a> Search<'a> {
             return false;
         }
         let known = self.open[node];
-        if self.reached.has(node) && known.any.covers(open.any) && known.several.covers(open.several) {
+        let is_known = self.reached.has(node) && known.any.covers(open.any) && known.several.covers(open.several);
+        if is_known {
             return false;
         }
-        (self.reached, self.open[node]) = (self.reached.with(node), known.or(open));
+        self.reached = self.reached.with(node);
+        self.open[node] = known.or(open);
         true
     }
 
@@ -248,6 +265,7 @@ impl<'a> Search<'a> {
             NodeKind::Step(contract) | NodeKind::Child { contract, .. } => self.after_call(from, contract, on),
             NodeKind::BranchEnd if !matches!(self.mode, Mode::AfterFailure(_)) => self.joined(from, to),
             NodeKind::Value(_) if let Some(block) = failed_block(self.layout, from) => {
+                // A failed `undo_on_error!` block undoes its own effects. Those from before it began stay open.
                 let inside = self.layout.inside(block);
                 Some(before.without(inside).or(self.open[block].only(inside)))
             }
@@ -276,12 +294,14 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Returns the open effects after a call with the outcome `on`, or `None` if the search ends there.
     const fn after_call(&self, call: usize, contract: &StepContract, on: On) -> Option<Open> {
         let kind = &self.definition.nodes[call].kind;
         let mut open = self.open[call];
         let is_counted = match self.mode {
             Mode::Turn if contract.is_irreversible() => {
-                return if matches!(on, On::Done) || contract.retriable { None } else { Some(open) };
+                let is_past_pivot = matches!(on, On::Done) || contract.retriable;
+                return if is_past_pivot { None } else { Some(open) };
             }
             Mode::Turn => kind.has_an_undo(),
             Mode::Inside => kind.has_an_undo() || kind.has_a_lasting_effect(),
@@ -311,7 +331,8 @@ impl<'a> Search<'a> {
                 if !self.reached.has(other) {
                     return None;
                 }
-                (made, earlier) = (made.or(self.open[other].only(inside)), earlier.only(self.open[other].any));
+                made = made.or(self.open[other].only(inside));
+                earlier = earlier.only(self.open[other].any);
             }
         }
         if self.layout.per_item.has(fork) {
@@ -354,6 +375,7 @@ impl<'a> Search<'a> {
         false
     }
 
+    /// Removes the effects that a [`Note::Settles`] rules out on the edge from `source` to `target`.
     const fn settled(&self, source: usize, target: usize, mut open: Open) -> Open {
         let mut notes = self.notes;
         while let [note, others @ ..] = notes {

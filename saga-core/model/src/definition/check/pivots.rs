@@ -35,7 +35,7 @@ impl Pivots {
             concurrent: [NO_PIVOT; LONGEST_BODY],
             refused_too_late: NodeSet::NONE,
         };
-        let mut refusals = Refusals { failing: None, evaluated: NodeSet::NONE, too_late: NodeSet::NONE };
+        let mut refusals = Refusals { error_paths: None, evaluated: NodeSet::NONE, too_late: NodeSet::NONE };
         let shared_forks = pivots.mark_branches(definition, layout, &mut refusals);
         pivots.before[0] = NO_PIVOT;
         let mut changed = true;
@@ -158,10 +158,18 @@ impl Definition {
 
 /// A memoized test of whether the refusal of a call makes the body return an error.
 struct Refusals {
-    /// The nodes that return an error, and the nodes that reach one without a refusal. Computed only if needed.
-    failing: Option<(NodeSet, NodeSet)>,
+    /// Computed only if needed.
+    error_paths: Option<ErrorPaths>,
     evaluated: NodeSet,
     too_late: NodeSet,
+}
+
+#[derive(Clone, Copy)]
+struct ErrorPaths {
+    /// The nodes that return an error.
+    errors: NodeSet,
+    /// Those nodes, and the nodes that reach one of them without a refusal.
+    failing: NodeSet,
 }
 
 impl Refusals {
@@ -182,20 +190,21 @@ impl Refusals {
         if done.covers(refused) {
             return false;
         }
-        let (errors, failing) = match self.failing {
+        let ErrorPaths { errors, failing } = match self.error_paths {
             Some(known) => known,
             None => {
                 let errors = nodes_where!(definition, NodeKind::Return(Returned::Err));
-                (errors, definition.leading_to(errors, NodeSet::ALL, Follow::Done))
+                ErrorPaths { errors, failing: definition.leading_to(errors, NodeSet::ALL, Follow::Done) }
             }
         };
-        self.failing = Some((errors, failing));
+        self.error_paths = Some(ErrorPaths { errors, failing });
         if !refused.meets(failing) {
             return false;
         }
         // If the body returns the same error when the call completes, the `return` is reported instead of the call.
         let stop = NodeSet::ALL.without(failing).with(call);
         let reached_if_done = definition.reach(done, stop, Follow::Done);
-        !reached_if_done.covers(definition.reach(refused, stop, Follow::Done).and(errors))
+        let errors_if_refused = definition.reach(refused, stop, Follow::Done).and(errors);
+        !reached_if_done.covers(errors_if_refused)
     }
 }

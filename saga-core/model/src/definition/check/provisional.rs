@@ -69,6 +69,7 @@ impl Checked {
         Text::of(&["`", source, problem, "\nhelp: ", help]).report()
     }
 
+    /// Returns whether an item of `keeps(..)` has a condition, as in `keeps(hold if ship)`.
     const fn has_conditions(&self) -> bool {
         let mut keeps = self.keeps;
         while let [Keep { condition: None, .. }, others @ ..] = keeps {
@@ -124,6 +125,7 @@ impl Checked {
         found
     }
 
+    /// Returns how the body can succeed with the effect of this call unsettled, or `None` if that is not certain.
     const fn leak(&self, call: usize) -> Option<Leak> {
         let definition = self.definition;
         let layout = &self.analysis.layout;
@@ -212,17 +214,36 @@ impl Checked {
         !so_far.is_empty() && !so_far.meets(calls)
     }
 
+    /// Returns whether the call is in a part, and the body can get from the start of that part to `Ok` without it.
     const fn is_optional_in_a_part(&self, call: usize) -> bool {
         let definition = self.definition;
-        let part = self.part_around(call);
-        matches!(part.first(), Some(first) if definition.reach(NodeSet::one(first), NodeSet::one(call), Follow::Done).meets(nodes_where!(definition, Return(Returned::Ok))))
+        let Some(part_start) = self.part_around(call).first() else { return false };
+        let without_call = definition.reach(NodeSet::one(part_start), NodeSet::one(call), Follow::Done);
+        without_call.meets(nodes_where!(definition, Return(Returned::Ok)))
     }
 
     const fn after_refusal(&self, node: usize) -> NodeSet {
-        match self.definition.nodes[node].kind.can_be_refused() {
-            true => self.definition.successors(node, Follow::Refused),
-            false => NodeSet::NONE,
+        if self.definition.nodes[node].kind.can_be_refused() {
+            self.definition.successors(node, Follow::Refused)
+        } else {
+            NodeSet::NONE
         }
+    }
+
+    /// Lists the conditions under which `keeps(..)` allows the step's effects. The caller adds the outer backticks.
+    const fn conditions_text(&self, step: &str) -> Text {
+        let mut conditions = Text::of(&[]);
+        let mut keeps = self.keeps;
+        while let [keep, others @ ..] = keeps {
+            if let Some(condition) = keep.condition
+                && same_text(keep.step, step)
+            {
+                let separator = if conditions.as_str().is_empty() { "" } else { "` or `" };
+                conditions = conditions.and(&[separator, condition]);
+            }
+            keeps = others;
+        }
+        conditions
     }
 
     const fn leak_message(&self, call: usize, leak: Leak, lines: &[u32]) -> Text {
@@ -230,18 +251,9 @@ impl Checked {
         let pivots = self.analysis.layout.pivots;
         let name = definition.name_at(call);
         let is_child = self.is_child(call);
-        let mut conditions = Text::of(&[]);
-        let mut keeps = self.keeps;
-        while let [keep, others @ ..] = keeps {
-            if let Some(condition) = keep.condition
-                && same_text(keep.step, name)
-            {
-                let separator = if conditions.as_str().is_empty() { "" } else { "` or `" };
-                conditions = conditions.and(&[separator, condition]);
-            }
-            keeps = others;
-        }
-        let (conditions, has_conditions) = (conditions.as_str(), !conditions.as_str().is_empty());
+        let conditions_text = self.conditions_text(name);
+        let conditions = conditions_text.as_str();
+        let has_conditions = !conditions.is_empty();
         let text = match leak {
             _ if has_conditions => Text::of(&["the saga can succeed with `", name, "` but without `", conditions, "`"]),
             _ if is_child => Text::of(&["the child `", name, "` keeps a provisional effect"]),
@@ -259,10 +271,13 @@ impl Checked {
                 ">`",
             ]),
             Leak::After(node) => {
-                let help = match pivots.or(definition.after(pivots, Follow::Done)).has(node) {
-                    true => "settle the effect on that path as the other paths do",
-                    false if is_child => "return an error on that path",
-                    false => "return an error on that path, or `undo` the effect",
+                let is_past_pivot = pivots.or(definition.after(pivots, Follow::Done)).has(node);
+                let help = if is_past_pivot {
+                    "settle the effect on that path as the other paths do"
+                } else if is_child {
+                    "return an error on that path"
+                } else {
+                    "return an error on that path, or `undo` the effect"
                 };
                 self.at_line(text.and(&["\nnote: that path branches off after the code"]), node, lines)
                     .and(&["\nhelp: ", help])
@@ -273,8 +288,11 @@ impl Checked {
                 self.at_line(text, node, lines).and(&["\nhelp: return that error", otherwise])
             }
         };
-        let condition = match pivots.and(definition.after(NodeSet::one(call), Follow::Done)).first() {
-            _ if has_conditions => return text,
+        if has_conditions {
+            return text;
+        }
+        let later_pivots = pivots.and(definition.after(NodeSet::one(call), Follow::Done));
+        let condition = match later_pivots.first() {
             Some(pivot) if matches!(leak, Leak::Always) => [" if ", self.function_at(pivot)],
             _ => ["", ""],
         };

@@ -1,4 +1,8 @@
 //! The analysis for `requires(..)`: which steps may not have completed when a node is reached, and why.
+//!
+//! A step is *missing* at a node if some path gets there without its effect: the step is skipped, refused or undone.
+//! For example, after `if x { reserve(cx).await?; }`, the step `reserve` is missing, so no call there may require it.
+//! A step's *evidence* is the `Done<..>` value that it returns.
 
 use super::layout::Layout;
 use super::pivots::Pivots;
@@ -102,12 +106,14 @@ impl Missing {
         let edge = &definition.edges[edge];
         let before = self.at[from];
         match (&definition.nodes[from].kind, edge.on) {
+            // A `retriable` call is never refused, so no run takes this edge.
             (NodeKind::Step(contract) | NodeKind::Child { contract, .. }, On::Refused) if contract.retriable => {
                 NodeSet::NONE
             }
             (NodeKind::Step(_) | NodeKind::Child { .. }, On::Done) => {
                 let step = layout.step_at(from);
-                before.without(if self.alternatives.has(step) { self.alternatives } else { NodeSet::one(step) })
+                let completed = if self.alternatives.has(step) { self.alternatives } else { NodeSet::one(step) };
+                before.without(completed)
             }
             // All branches have run, so it is enough that one of them completes a step.
             (NodeKind::BranchEnd, _) if let Some(fork) = layout.scope_of(from) => {
@@ -120,6 +126,8 @@ impl Missing {
                 }
                 in_all
             }
+            // A failed `undo_on_error!` block undoes its steps. The steps that were missing at the start of the block
+            // are therefore missing again.
             (NodeKind::Value(_), _) if let Some(block) = failed_block(layout, from) => {
                 if before.is_empty() {
                     before
@@ -326,6 +334,7 @@ const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> Nod
     if matches!(undone.first(), Some(step) if is_replaced(definition, layout, undo, step)) {
         return NodeSet::NONE;
     }
+    // If the undone step has consumed the evidence of other steps, those may no longer meet a requirement either.
     let mut consumed = layout.consumed_by(definition, undone);
     while let Some(step) = consumed.pop() {
         // Another effect of the step may meet a requirement, or a condition may skip it. The engine checks those.
@@ -373,12 +382,12 @@ const fn untracked_step(definition: &Definition, layout: &Layout, undo: usize) -
     {
         steps = steps.with(layout.step_at(call));
     }
-    match steps.first() {
-        Some(step) if steps.len() == 1 && (!layout.hidden.has(step) || has_one_effect(definition, layout, step)) => {
-            steps
-        }
-        _ => NodeSet::NONE,
+    let Some(step) = steps.first() else { return NodeSet::NONE };
+    if steps.len() > 1 {
+        return NodeSet::NONE;
     }
+    let is_unambiguous = !layout.hidden.has(step) || has_one_effect(definition, layout, step);
+    if is_unambiguous { steps } else { NodeSet::NONE }
 }
 
 /// Returns whether the step has a single call, which neither a loop nor a fork repeats.

@@ -1,4 +1,7 @@
 //! The ordering rules, and their violations at each node of a definition.
+//!
+//! A *pivot* is an irreversible step: once it has completed, the run can only go forward. A *scope* is a fork or an
+//! `undo_on_error!` block.
 
 use super::layout::Layout;
 use super::pivots::Pivots;
@@ -96,24 +99,25 @@ impl Analysis {
 
     const fn call_violation(&self, definition: &Definition, call: usize) -> Option<Violation> {
         let kind = &definition.nodes[call].kind;
-        Some(if self.layout.name_clashes.has(call) {
-            Violation::SameName
-        } else if self.unmet[call] != MET {
-            Violation::Unmet { requirement: self.unmet[call] as usize }
-        } else if self.layout.scope_of(call).is_some()
-            && kind.family().lasting.is_some()
-            && let Some(scope) = self.layout.revoking_scope(definition, call)
-        {
-            Violation::Outlives { scope }
-        } else if self.pivots.refused_too_late.has(call)
+        if self.layout.name_clashes.has(call) {
+            return Some(Violation::SameName);
+        }
+        if self.unmet[call] != MET {
+            return Some(Violation::Unmet { requirement: self.unmet[call] as usize });
+        }
+        let is_lasting_in_a_scope = self.layout.scope_of(call).is_some() && kind.family().lasting.is_some();
+        if is_lasting_in_a_scope && let Some(scope) = self.layout.revoking_scope(definition, call) {
+            return Some(Violation::Outlives { scope });
+        }
+        if self.pivots.refused_too_late.has(call)
             && let Some(pivot) = self.pivots.at(call)
         {
-            Violation::RefusedAfter { pivot }
-        } else if definition.may_undo_too_late(kind) {
-            Violation::UndoTooLate
-        } else {
-            return None;
-        })
+            return Some(Violation::RefusedAfter { pivot });
+        }
+        if definition.may_undo_too_late(kind) {
+            return Some(Violation::UndoTooLate);
+        }
+        None
     }
 
     const fn undo_violation(&self, definition: &Definition, undo: usize, step: &str) -> Option<Violation> {

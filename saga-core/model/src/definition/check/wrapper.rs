@@ -13,15 +13,18 @@ impl StepContract {
     #[doc(hidden)]
     #[track_caller]
     pub const fn check_wrapper(&self, outline: &'static str, wrapped: &StepContract, requirements: &[Requirement<'_>]) {
-        let mut ours = StepContract::read(outline).inputs;
-        let mut theirs = wrapped.inputs;
-        while let (Some(own), Some(expected)) = (ours.split_first(), theirs.split_first()) {
-            if !same_text(own.0, expected.0) {
-                Text::of(&["`", wrapped.name, "` has the input `", expected.0, "` in place of `", own.0])
+        let mut wrapper_inputs = StepContract::read(outline).inputs;
+        let mut wrapped_inputs = wrapped.inputs;
+        while let Some((name, wrapper_rest)) = wrapper_inputs.split_first()
+            && let Some((expected, wrapped_rest)) = wrapped_inputs.split_first()
+        {
+            if !same_text(name, expected) {
+                Text::of(&["`", wrapped.name, "` has the input `", expected, "` in place of `", name])
                     .and(&["`\nhelp: give the inputs of a wrapper the same names, in the same order"])
                     .report()
             }
-            (ours, theirs) = (own.1, expected.1);
+            wrapper_inputs = wrapper_rest;
+            wrapped_inputs = wrapped_rest;
         }
         let mut index = 0;
         while let Some(required @ [first, ..]) = wrapped.requirement(index) {
@@ -55,11 +58,12 @@ const fn is_implied(required: &[StepName], requirements: &[Requirement<'_>]) -> 
     alternatives.is_empty() || is_implied(required, others)
 }
 
+/// Returns whether the step, or a step that it wraps, is one of the `required` steps.
 const fn stands_for_any(step: &Chain<StepName>, required: &[StepName]) -> bool {
-    let own = step.here[0];
+    let id = step.here[0];
     let mut candidates = required;
     while let [other, rest @ ..] = candidates {
-        if same_text(own.name, other.name) && same_text(own.module, other.module) {
+        if same_text(id.name, other.name) && same_text(id.module, other.module) {
             return true;
         }
         candidates = rest;

@@ -33,11 +33,16 @@ impl Checked {
         false
     }
 
+    /// Returns the part that the written node `index` calls, or the fork at that node.
     pub(super) const fn compound(&self, index: usize) -> Option<Compound> {
-        let ((first, last), layout) = (self.node_range(index), &self.analysis.layout);
-        if let (Some(part), Some((written, offsets))) = (self.part_at(index), &self.written) {
-            let (mut returns, mut failing) =
-                (nodes_where!(part, NodeKind::Return(Returned::Err | Returned::Either)), NodeSet::NONE);
+        let (first, last) = self.node_range(index);
+        let layout = &self.analysis.layout;
+        if let Some(part) = self.part_at(index)
+            && let Some((written, offsets)) = &self.written
+        {
+            // A part fails at each `return` that may be an error, and its caller continues as after a refusal.
+            let mut returns = nodes_where!(part, NodeKind::Return(Returned::Err | Returned::Either));
+            let mut failing = NodeSet::NONE;
             while let Some(node) = returns.pop() {
                 failing = failing.with(first + node);
             }
@@ -51,8 +56,9 @@ impl Checked {
         if !layout.forks.has(first) {
             return None;
         }
+        // A fork fails on any edge that leaves it before the `Joined` nodes at its end.
         let last = layout.last_of(first);
-        let mut end = layout.last_of(first);
+        let mut end = last;
         while matches!(self.definition.nodes[end].kind, NodeKind::Joined) {
             end -= 1;
         }
@@ -91,8 +97,8 @@ impl Checked {
         let block = self.node_range(index).0;
         let inside = layout.inside(block);
         let ends = nodes_where!(definition, NodeKind::Return(Returned::Ok));
-        let own = nodes_where!(definition, kind if kind.has_an_undo()).and(inside);
-        let after_own_effect = definition.reach(own, NodeSet::ALL.without(inside), Follow::Possible);
+        let own_effects = nodes_where!(definition, kind if kind.has_an_undo()).and(inside);
+        let after_own_effect = definition.reach(own_effects, NodeSet::ALL.without(inside), Follow::Possible);
         let mut undos = nodes_where!(definition, kind if kind.undoes().is_some()).and(inside).without(after_own_effect);
         while let Some(undo) = undos.pop() {
             if layout.can_fail_after(definition, block, undo) {
