@@ -57,7 +57,8 @@ const fn byte(hash: u64, byte: u8) -> u64 {
 pub(super) const fn text(mut hash: u64, text: &str) -> u64 {
     let mut bytes = text.as_bytes();
     while let [first, rest @ ..] = bytes {
-        (hash, bytes) = (byte(hash, *first), rest);
+        hash = byte(hash, *first);
+        bytes = rest;
     }
     byte(hash, 0xff)
 }

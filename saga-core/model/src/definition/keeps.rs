@@ -40,6 +40,8 @@ impl Definition {
         }
     }
 
+    /// Returns the journal's name of the calls of `function`, unless there are none or their names differ. If `module`
+    /// is given, only a function whose path contains it counts.
     const fn only_name(&self, module: Option<&str>, function: &str) -> Option<&'static str> {
         let mut found = None;
         let mut nodes = self.nodes;
@@ -76,6 +78,7 @@ impl Definition {
     }
 }
 
+/// Returns whether a Rust path has this segment, as `shop::bank` has `bank`.
 const fn has_segment(mut path: &str, segment: &str) -> bool {
     let mut end = 0;
     while end < path.len() {
@@ -84,7 +87,9 @@ const fn has_segment(mut path: &str, segment: &str) -> bool {
         } else if same_text(path.split_at(end).0, segment) {
             return true;
         } else {
-            (path, end) = (path.split_at(end + 2).1, 0);
+            // Skip this segment and the `::` after it.
+            path = path.split_at(end + 2).1;
+            end = 0;
         }
     }
     same_text(path, segment)

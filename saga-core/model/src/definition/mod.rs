@@ -285,7 +285,8 @@ impl Definition {
 
     /// Returns the shortest [`NodeKind::undone_within`] of any node: the time within which an unwind must start.
     pub const fn undone_within(&self) -> Option<Duration> {
-        let (mut shortest, mut node): (Option<Duration>, usize) = (None, 0);
+        let mut shortest: Option<Duration> = None;
+        let mut node = 0;
         while node < self.nodes.len() {
             if let Some(here) = self.nodes[node].kind.undone_within()
                 && !matches!(shortest, Some(known) if known.as_nanos() <= here.as_nanos())

@@ -47,7 +47,8 @@ impl NodeSet {
     }
 
     pub(super) const fn has(self, node: usize) -> bool {
-        (if node < 128 { self.0 >> node } else { self.1 >> (node - 128) }) & 1 == 1
+        let shifted = if node < 128 { self.0 >> node } else { self.1 >> (node - 128) };
+        shifted & 1 == 1
     }
 
     pub(super) const fn is(self, other: NodeSet) -> bool {
@@ -55,17 +56,17 @@ impl NodeSet {
     }
 
     pub(crate) const fn is_empty(self) -> bool {
-        self.0 | self.1 == 0
+        (self.0 | self.1) == 0
     }
 
     /// Returns whether the sets have a node in common.
     pub(super) const fn meets(self, other: NodeSet) -> bool {
-        self.0 & other.0 | self.1 & other.1 != 0
+        ((self.0 & other.0) | (self.1 & other.1)) != 0
     }
 
     /// Returns whether every node of `other` is in this set.
     pub(super) const fn covers(self, other: NodeSet) -> bool {
-        other.0 & !self.0 | other.1 & !self.1 == 0
+        ((other.0 & !self.0) | (other.1 & !self.1)) == 0
     }
 
     pub(super) const fn len(self) -> u32 {
@@ -153,7 +154,8 @@ impl Definition {
         let mut open = from.without(stop);
         while let Some(node) = open.pop() {
             let new = self.successors(node, follow).without(reached);
-            (reached, open) = (reached.or(new), open.or(new.without(stop)));
+            reached = reached.or(new);
+            open = open.or(new.without(stop));
         }
         reached
     }
@@ -168,7 +170,8 @@ impl Definition {
             while node > 0 {
                 node -= 1;
                 if within.has(node) && !leading.has(node) && self.successors(node, follow).meets(leading) {
-                    (leading, changed) = (leading.with(node), true);
+                    leading = leading.with(node);
+                    changed = true;
                 }
             }
         }

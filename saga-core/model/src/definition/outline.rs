@@ -219,6 +219,7 @@ pub const fn edges<const N: usize>(outline: &'static str) -> [Edge; N] {
     edges
 }
 
+/// Parses the digits at `position`. Returns their value, and the position after them.
 const fn number(text: &[u8], mut position: usize) -> (u64, usize) {
     let mut number = 0;
     while position < text.len() && text[position].is_ascii_digit() {

@@ -82,10 +82,11 @@ impl Definition {
         matches!(self.nodes[node].kind, NodeKind::Return(end) if end != Returned::Err)
     }
 
-    /// Returns the effects that follow the choices at `nodes` of which at least `min` alternatives have any.
+    /// Returns the effects that follow a choice at one of `nodes`. A choice counts only if at least `min` of its
+    /// alternatives lead to an effect.
     ///
-    /// Only the body's values make such a choice, not the success of a step. A fork is one, because values determine
-    /// its items.
+    /// A *choice* is a node at which the body's values select the path, such as an `if`. The success of a step is not a
+    /// choice. A fork is one, because values determine its items.
     pub(crate) fn effects_of_choices(&self, nodes: NodeSet, min: u32) -> NodeSet {
         let before_effects = self.leading_to(self.effects(), NodeSet::ALL, Follow::Possible);
         let mut alternatives = NodeSet::NONE;

@@ -226,16 +226,22 @@ impl Values {
     /// that version's steps and waits. A parameter that `stored` hides stays hidden: the fingerprint does not cover the
     /// arguments of steps, so an earlier body may have passed it to a redacted input.
     pub fn merge(own: &str, stored: &str) -> Option<String> {
+        /// Adds the entries that only `later` has.
         fn fill<T>(own: &mut BTreeMap<String, T>, mut later: BTreeMap<String, T>) {
             later.append(own);
             *own = later;
         }
         let mut values = Values::read(own)?;
         let later = Values::read(stored).unwrap_or_default();
-        if later.continued_by <= values.continued_by {
-            let hidden = Vec::from_iter(values.unredacted_parameters.difference(&later.unredacted_parameters).cloned());
-            values.unredacted_parameters.retain(|name| !hidden.contains(name));
-            return if hidden.is_empty() { None } else { values.beside(&serde_json::from_str(own).ok()?) };
+        let is_stored_by_later_version = later.continued_by > values.continued_by;
+        if !is_stored_by_later_version {
+            let hides_no_more = values.unredacted_parameters.is_subset(&later.unredacted_parameters);
+            if hides_no_more {
+                return None;
+            }
+            values.unredacted_parameters.retain(|name| later.unredacted_parameters.contains(name));
+            let own_definition: StoredDefinition = serde_json::from_str(own).ok()?;
+            return values.beside(&own_definition);
         }
         fill(&mut values.outputs, later.outputs);
         fill(values.signals.get_or_insert_default(), later.signals.unwrap_or_default());
@@ -251,8 +257,11 @@ impl Values {
         values.approvals.extend(later.approvals);
         values.revealed = later.revealed;
         // The graph is that of the later version, whose body may also redact other values.
-        (values.success_edges, values.unredacted_parameters) = (later.success_edges, BTreeSet::new());
-        Values { continued_by: later.continued_by, ..values }.beside(&serde_json::from_str(stored).ok()?)
+        values.success_edges = later.success_edges;
+        values.unredacted_parameters = BTreeSet::new();
+        values.continued_by = later.continued_by;
+        let later_definition: StoredDefinition = serde_json::from_str(stored).ok()?;
+        values.beside(&later_definition)
     }
 
     /// Extracts the metadata from the stored JSON. Returns `None` if it is absent, or has shapes that this version of
