@@ -135,10 +135,10 @@ impl fmt::Display for LimitSize {
 
 /// Formats a period in the largest unit that divides it.
 fn exact(period: Duration) -> String {
-    let units = [("d", 86_400), ("h", 3_600), ("m", 60)].into_iter();
-    let mut whole = units.filter(|(_, seconds)| period.as_nanos().is_multiple_of(seconds * 1_000_000_000));
-    whole.next().map_or_else(
-        || format!("{period:?}"),
-        |(unit, seconds)| format!("{}{unit}", u128::from(period.as_secs()) / seconds),
-    )
+    for (unit, seconds) in [("d", 86_400_u128), ("h", 3_600), ("m", 60)] {
+        if period.as_nanos().is_multiple_of(seconds * 1_000_000_000) {
+            return format!("{}{unit}", u128::from(period.as_secs()) / seconds);
+        }
+    }
+    format!("{period:?}")
 }

@@ -170,7 +170,8 @@ impl StepContract {
     /// Records `ttl` and `expires_after`, which `remembered` and `undone_within` return. Used by generated code.
     #[doc(hidden)]
     pub const fn with_windows(mut self, remembered: Option<Duration>, undone_within: Option<Duration>) -> StepContract {
-        (self.inputs.0.remembered, self.inputs.0.undone_within) = (remembered, undone_within);
+        self.inputs.0.remembered = remembered;
+        self.inputs.0.undone_within = undone_within;
         self
     }
 

@@ -24,11 +24,11 @@ impl StepContract {
         let [class, idempotency, _, _, _, _, n2, n1, n0, _, i3, i2, i1, i0, ..] = outline.as_bytes() else {
             return StepContract::plain("", "", Reversibility::ReadOnly, Idempotency::Idempotent);
         };
-        let name = digit(*n2, 100) + digit(*n1, 10) + digit(*n0, 1);
-        let inputs = digit(*i3, 1_000) + digit(*i2, 100) + digit(*i1, 10) + digit(*i0, 1);
+        let name_length = digit(*n2, 100) + digit(*n1, 10) + digit(*n0, 1);
+        let inputs_length = digit(*i3, 1_000) + digit(*i2, 100) + digit(*i1, 10) + digit(*i0, 1);
         // The flags and the two lengths take 15 bytes with their spaces. Each `split_at(1)` skips a space.
-        let (name, rest) = outline.split_at(15).1.split_at(name);
-        let (inputs, module) = rest.split_at(1).1.split_at(inputs);
+        let (name, rest) = outline.split_at(15).1.split_at(name_length);
+        let (inputs, module) = rest.split_at(1).1.split_at(inputs_length);
         let module = module.split_at(1).1;
         let reversibility = match class {
             b'c' => Reversibility::Compensable { needs: Needs::Nothing },

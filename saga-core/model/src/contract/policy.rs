@@ -96,8 +96,10 @@ impl StepPolicy {
     /// Returns the contract with the timeouts and retries of this policy, or the reason why they do not suit it.
     #[doc(hidden)]
     pub fn apply(&self, declared: &StepContract) -> Result<StepContract, String> {
-        let with_attempts = |times| Retry { times, ..self.retry.unwrap_or(declared.retry) };
-        let retry = self.max_attempts.map(with_attempts).or(self.retry);
+        let retry = match self.max_attempts {
+            Some(times) => Some(Retry { times, ..self.retry.unwrap_or(declared.retry) }),
+            None => self.retry,
+        };
         self.check_ranges(retry)?;
         let check = |check: Verification| Verification { retry: self.check_retry.unwrap_or(check.retry), ..check };
         let tuned = StepContract {
@@ -109,14 +111,17 @@ impl StepPolicy {
             ..*declared
         };
         let timeout = tuned.timeout;
-        if let Some(total) = tuned.within.filter(|total| *total < timeout) {
+        if let Some(total) = tuned.within
+            && total < timeout
+        {
             return Err(format!(
                 "its `total_timeout` of {total:?} is shorter than its `timeout` of {timeout:?}\nhelp: raise \
                  `total_timeout`, or lower `timeout`"
             ));
         }
-        if timeout > declared.timeout && KeyMemory::of(&tuned).and_then(|key| key.lasts(false)) == Some(Duration::ZERO)
-        {
+        // The window for a retry is the key's `ttl` minus the timeout, so a raised timeout can close it.
+        let retry_window = KeyMemory::of(&tuned).and_then(|key| key.lasts(false));
+        if timeout > declared.timeout && retry_window == Some(Duration::ZERO) {
             return Err(format!(
                 "the service may forget its key within the `timeout` of {timeout:?}\nhelp: use a `timeout` below \
                  `ttl`, which is {:?}",
@@ -158,6 +163,9 @@ impl StepPolicy {
             }
         }
         let flaw = self.limit.and_then(Limit::flaw).or(self.breaker.and_then(Breaker::flaw));
-        flaw.map_or(Ok(()), |flaw| Err(flaw.to_owned()))
+        match flaw {
+            Some(flaw) => Err(flaw.to_owned()),
+            None => Ok(()),
+        }
     }
 }

@@ -8,16 +8,18 @@ impl StepContract {
     pub const fn inheriting(self, wrapped: &StepContract) -> StepContract {
         let mut contract = StepContract { name: self.name, module: self.module, ..*wrapped };
         // `inputs.0` holds a contract's private fields.
-        let own = self.inputs.0;
+        let wrapper = self.inputs.0;
         let fields = &mut contract.inputs.0;
-        (fields.function, fields.consumed) = (own.function, own.consumed);
-        fields.declared_retries.step |= own.declared_retries.step;
+        fields.function = wrapper.function;
+        fields.consumed = wrapper.consumed;
+        fields.declared_retries.step |= wrapper.declared_retries.step;
         // The service is no faster under a shorter timeout.
         if wrapped.timeout.as_nanos() > fields.earlier_timeout.as_nanos() {
             fields.earlier_timeout = wrapped.timeout;
         }
-        if !own.required_functions.is_empty() {
-            (fields.alternatives, fields.required_functions) = (own.alternatives, own.required_functions);
+        if !wrapper.required_functions.is_empty() {
+            fields.alternatives = wrapper.alternatives;
+            fields.required_functions = wrapper.required_functions;
             contract.requires = self.requires;
         }
         contract

@@ -223,6 +223,7 @@ pub struct RunHistory {
 
 #[derive(Debug, Default)]
 struct State {
+    /// The number of the next call.
     next: u32,
     history: Option<Box<RunHistory>>,
     /// The versions of the parts with which the run started. `None` for those of this code.
@@ -241,6 +242,7 @@ struct State {
 }
 
 impl State {
+    /// Advances `next` past the call numbers that rewinds have withdrawn.
     fn skip_withdrawn(&mut self) {
         let withdrawn = self.history.as_ref().map_or(&[][..], |history| &history.withdrawn);
         while let Some(calls) = withdrawn.iter().find(|calls| calls.contains(&self.next)) {
@@ -316,8 +318,8 @@ impl Exchange {
         while let Some(closed) = self.scope.take_if(|scope| scope.is_closed.load(Ordering::Relaxed)) {
             self.scope.clone_from(&closed.outer);
         }
-        let scope;
-        (*self, scope) = self.scoped();
+        let (scoped, scope) = self.scoped();
+        *self = scoped;
         scope
     }
 
@@ -440,13 +442,17 @@ impl Exchange {
             }
             state.waiting.remove(call)
         });
-        waiting.into_iter().for_each(Waker::wake);
+        if let Some(waker) = waiting {
+            waker.wake();
+        }
     }
 
     /// Passes the queued requests to `take` in order, or returns the body's fault if it has one.
     pub fn take_requests(&self, take: impl FnMut(Request)) -> Result<(), BodyFault> {
         self.with_state(|state| {
-            state.fault.take().map_or(Ok(()), |fault| Err(*fault))?;
+            if let Some(fault) = state.fault.take() {
+                return Err(*fault);
+            }
             state.requests.drain(..).for_each(take);
             Ok(())
         })

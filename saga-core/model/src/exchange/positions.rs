@@ -32,17 +32,19 @@ impl Positions {
     pub(super) fn next(&mut self, branch: Position, name: &'static str) -> Option<Position> {
         let first = self.unordered_from?;
         let mut position = branch.nth(increment(self.calls.entry((branch, name)).or_default()));
-        position.rank = position.rank.saturating_add(first).saturating_add(*self.branches.get(&branch).unwrap_or(&0));
+        let earlier_branches = self.branches.get(&branch).copied().unwrap_or(0);
+        position.rank = position.rank.saturating_add(first).saturating_add(earlier_branches);
         Some(position)
     }
 
     /// Like [`Positions::next`], for the start of a detached run.
     pub(super) fn detach(&mut self, branch: Position, saga: &'static str) -> Option<Position> {
-        let own = self.fork(branch);
-        self.next(own, saga)
+        let detached_branch = self.fork(branch);
+        self.next(detached_branch, saga)
     }
 }
 
+/// Increments the count, and returns its previous value.
 fn increment(count: &mut u32) -> u32 {
     std::mem::replace(count, count.wrapping_add(1))
 }

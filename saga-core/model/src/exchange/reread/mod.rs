@@ -1,4 +1,7 @@
 //! A journaled value beside the value that the current type reads from it.
+//!
+//! The two can differ after a deploy. For example, if a struct gains a field with `#[serde(default)]`, the current
+//! value has a field that the journaled one lacks.
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "test code")]
@@ -69,7 +72,13 @@ impl Reread {
 
     /// Returns whether two payloads are equal, or `read` reads the same value from both.
     pub fn is_same(left: &Payload, right: &Payload, read: impl Fn(&Payload) -> Option<Reread>) -> bool {
-        left.same_value(right) || read(left).zip(read(right)).is_some_and(|(left, right)| left.current == right.current)
+        if left.same_value(right) {
+            return true;
+        }
+        match (read(left), read(right)) {
+            (Some(left), Some(right)) => left.current == right.current,
+            _ => false,
+        }
     }
 
     /// Returns the path of the first field that the current type adds, drops, renames or changes.

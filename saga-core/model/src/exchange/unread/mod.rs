@@ -114,13 +114,25 @@ struct Probe {
     rewrite: Rewrite,
 }
 
+/// The place of a stored leaf that the type has not written again.
+struct Suspect<'a> {
+    place: Vec<Segment<'a>>,
+    /// Whether the type has written some value at the place of the leaf.
+    is_written: bool,
+    /// Numbers the suspects that have the same name and the same `is_written`, from 1.
+    ordinal: usize,
+}
+
 impl Probe {
     /// Returns the places of the stored leaves that the type has not written under the same name, the likeliest first.
     fn suspects(&self) -> Vec<Vec<Segment<'_>>> {
+        // For each name and leaf, count how much more often it is stored than written.
         let mut surplus = BTreeMap::<(&str, &str), isize>::new();
         self.stored.for_each_leaf(&mut |place, leaf| *surplus.entry((name_at(place), leaf)).or_default() += 1);
         self.written.for_each_leaf(&mut |place, leaf| *surplus.entry((name_at(place), leaf)).or_default() -= 1);
-        let (mut counts, mut suspects) = (BTreeMap::<(&str, bool), usize>::new(), Vec::new());
+
+        let mut counts = BTreeMap::<(&str, bool), usize>::new();
+        let mut suspects: Vec<Suspect<'_>> = Vec::new();
         self.stored.for_each_leaf(&mut |place, leaf| {
             let name = name_at(place);
             if surplus.get(&(name, leaf)).is_none_or(|surplus| *surplus <= 0) {
@@ -134,10 +146,10 @@ impl Probe {
             *count += 1;
             // In `{"seats":{"12A":null}}`, the leaf is no value, but `seats` has one.
             let value = &place[..place.len().saturating_sub(usize::from(leaf == "null"))];
-            suspects.push((*count, is_written, value.to_vec()));
+            suspects.push(Suspect { place: value.to_vec(), is_written, ordinal: *count });
         });
-        suspects.sort_by_key(|(count, is_written, _)| (*count, *is_written));
-        suspects.into_iter().take(MAX_SUSPECTS).map(|(.., place)| place).collect()
+        suspects.sort_by_key(|suspect| (suspect.ordinal, suspect.is_written));
+        suspects.into_iter().take(MAX_SUSPECTS).map(|suspect| suspect.place).collect()
     }
 
     /// Returns the unknown field if the type ignores this place. That is the outermost field that it ignores.
