@@ -49,18 +49,11 @@ impl KeyForm {
     /// Short keys and UUIDs have check bits. One in a million random UUIDs is mistaken for a key, and so is one in 40
     /// million random base32 strings. A string of 32 hexadecimal digits is never mistaken for one.
     pub fn of(text: &str) -> Option<KeyForm> {
-        let is_name = |step: &str| {
-            let name = step.strip_prefix("r#").or_else(|| step.strip_prefix("R#")).unwrap_or(step);
-            let is_allowed = |c: char| {
-                if c.is_ascii() { c.is_ascii_alphanumeric() || "_.-".contains(c) } else { !c.is_whitespace() }
-            };
-            !name.is_empty() && name.chars().all(is_allowed)
-        };
         match ParsedKey::of(text)? {
             ParsedKey::Long(target, step) => {
                 let prefix = target.prefix();
                 let is_canonical = text.get(..prefix.len()).is_some_and(|start| start.eq_ignore_ascii_case(&prefix));
-                if is_canonical && is_name(step) { Some(KeyForm::Long) } else { None }
+                if is_canonical && is_step_name(step) { Some(KeyForm::Long) } else { None }
             }
             _ if text.len() == short::LENGTH => Some(KeyForm::Short),
             _ => Some(KeyForm::Uuid),
@@ -91,7 +84,8 @@ impl KeyTarget {
     /// Returns the target of the call's undo. `effect_key` is the long key of its step, if that is not the default.
     pub fn undo(run: RunId, call: CallNumber, effect_key: Option<&str>) -> KeyTarget {
         let default = KeyTarget::effect(run, call);
-        KeyTarget { is_undo: true, renewals: 0, ..effect_key.and_then(|key| default.parse_own(key)).unwrap_or(default) }
+        let effect = effect_key.and_then(|key| default.parse_own(key)).unwrap_or(default);
+        KeyTarget { is_undo: true, renewals: 0, ..effect }
     }
 
     /// Returns the long key of this request, which belongs to a call of `step`.
@@ -112,7 +106,12 @@ impl KeyTarget {
     /// Parses `key` if it is a long key of this call. Returns `None` for a key from another system.
     pub(crate) fn parse_own(self, key: &str) -> Option<KeyTarget> {
         let (call, rest) = key.strip_prefix(&format!("{}:", self.run))?.split_once(':')?;
-        let call = CallId::parse(call).filter(|call| *call == self.call || matches!(call, CallId::Position(_)))?;
+        let call = CallId::parse(call)?;
+        // Only the journal maps a position to a call number, so any position is accepted.
+        let may_be_this_call = call == self.call || matches!(call, CallId::Position(_));
+        if !may_be_this_call {
+            return None;
+        }
         let renewals = rest.rsplit_once(':').and_then(|(_, suffix)| parse_renewals(suffix));
         Some(KeyTarget { call, renewals: renewals.unwrap_or(0), ..self })
     }
@@ -147,6 +146,7 @@ impl KeyTarget {
         (call << 1) | u64::from(self.is_undo)
     }
 
+    /// The inverse of [`KeyTarget::index`]. Returns `None` if `index` has more than 42 bits.
     fn from_index(run: RunId, index: u64) -> Option<KeyTarget> {
         let packed = index >> 1;
         let (call, renewals) = match packed >> POSITION_BITS {
@@ -192,6 +192,15 @@ impl ParsedKey<'_> {
             None => ParsedKey::Long(effect, rest),
         })
     }
+}
+
+/// Returns whether the text can be the name of a step in a long key. It may be a raw identifier, such as `r#move`.
+fn is_step_name(step: &str) -> bool {
+    let name = step.strip_prefix("r#").or_else(|| step.strip_prefix("R#")).unwrap_or(step);
+    let is_allowed = |c: char| {
+        if c.is_ascii() { c.is_ascii_alphanumeric() || "_.-".contains(c) } else { !c.is_whitespace() }
+    };
+    !name.is_empty() && name.chars().all(is_allowed)
 }
 
 /// Parses the last part of a renewed long key, such as `retry2`.

@@ -28,22 +28,33 @@ pub(super) fn encode(target: KeyTarget) -> String {
     };
     // No integer holds 160 bits, so encode two halves of 80 bits, each as 16 digits.
     let halves = [(u128::from(header) << 48) | (uuid.as_u128() >> 80), uuid.as_u128() & ones(80)];
-    let digits = halves.into_iter().flat_map(|half| (0..16).rev().map(move |digit| (half >> (5 * digit)) & ones(5)));
-    digits.map(|digit| char::from(ALPHABET[digit as usize])).collect()
+    let mut key = String::with_capacity(LENGTH);
+    for half in halves {
+        for place in (0..16).rev() {
+            let digit = (half >> (5 * place)) & ones(5);
+            key.push(char::from(ALPHABET[digit as usize]));
+        }
+    }
+    key
+}
+
+/// Parses one half of a key as a number in base 32, ignoring case.
+fn parse_half(digits: &[u8]) -> Option<u128> {
+    let mut number = 0_u128;
+    for byte in digits {
+        let digit = ALPHABET.iter().position(|known| *known == byte.to_ascii_uppercase())?;
+        number = (number << 5) | digit as u128;
+    }
+    Some(number)
 }
 
 /// Parses a short key. `text` must be [`LENGTH`] bytes long.
 pub(super) fn decode(text: &str) -> Option<ParsedKey<'static>> {
-    let number = |digits: &[u8]| {
-        digits.iter().try_fold(0_u128, |number, byte| {
-            let digit = ALPHABET.iter().position(|known| *known == byte.to_ascii_uppercase())?;
-            Some((number << 5) | digit as u128)
-        })
-    };
     let (high, low) = text.as_bytes().split_at_checked(LENGTH / 2)?;
-    let high = number(high)?;
-    let low = number(low)?;
-    let (header, uuid) = ((high >> 48) as u64, Uuid::from_u128((high << 80) | low));
+    let high = parse_half(high)?;
+    let low = parse_half(low)?;
+    let header = (high >> 48) as u64;
+    let uuid = Uuid::from_u128((high << 80) | low);
     if let Some(pattern) = RunIdPattern::from_uuid(uuid)
         && header == partial_header(uuid)
     {

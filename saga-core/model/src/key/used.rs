@@ -113,15 +113,17 @@ impl UsedForms {
     pub fn union(&self, other: &UsedForms) -> UsedForms {
         let known = self.first_writes.iter().map(|write| other.first_write(write.service).unwrap_or(*write));
         let new = other.first_writes.iter().copied().filter(|write| self.first_write(write.service).is_none());
-        let mut first_writes = known.chain(new);
+        let mut all_writes = known.chain(new);
+        let first_writes = all_writes.by_ref().take(MAX_SERVICES).collect();
+        let has_dropped_writes = all_writes.next().is_some();
         UsedForms {
             read: self.read.union(other.read),
             header: self.header.union(other.header),
             sent: self.sent.union(other.sent),
             items: self.items || other.items,
             conflict: other.conflict.or(self.conflict),
-            first_writes: first_writes.by_ref().take(MAX_SERVICES).collect(),
-            has_gaps: self.has_gaps || other.has_gaps || first_writes.next().is_some(),
+            first_writes,
+            has_gaps: self.has_gaps || other.has_gaps || has_dropped_writes,
             operations: &self.operations | &other.operations,
         }
     }

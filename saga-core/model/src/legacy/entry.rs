@@ -94,8 +94,9 @@ impl Entry {
                 serde_json::to_writer(&mut body, &entry)
             }
             Entry::BackoffEnded { call, phase, item, ref by } => {
-                let (why, by) = (format!("{by} asks to retry now"), by.clone());
-                let entry = Extended::Dismissed { item, why, backoff_ended: EndedBackoff { call, phase, by } };
+                let why = format!("{by} asks to retry now");
+                let backoff_ended = EndedBackoff { call, phase, by: by.clone() };
+                let entry = Extended::Dismissed { item, why, backoff_ended };
                 serde_json::to_writer(&mut body, &entry)
             }
             _ => serde_json::to_writer(&mut body, self),
@@ -125,7 +126,9 @@ impl Entry {
     #[doc(hidden)]
     pub fn to_stored_in_pieces(&self, pieces: &Payload) -> Result<Vec<u8>, serde_json::Error> {
         let mut entry = self.clone();
-        entry.payload_mut().into_iter().for_each(|inputs| *inputs = Payload::from_bytes([]));
+        if let Some(inputs) = entry.payload_mut() {
+            *inputs = Payload::from_bytes([]);
+        }
         let mut stored = serde_json::to_value(entry)?;
         stored[self.kind()]["inputs"] = serde_json::json!({ PIECES: serde_json::to_value(pieces)? });
         serde_json::to_vec(&stored)
@@ -134,11 +137,14 @@ impl Entry {
     /// Returns the pieces of the inputs if this entry, which was deserialized from `body`, is stored with them.
     #[doc(hidden)]
     pub fn stored_pieces(&self, body: &[u8]) -> Option<Payload> {
-        if !matches!(self, Entry::StepIntended { inputs, .. } if inputs.bytes().is_empty() && inputs.coded().is_none())
-        {
+        let Entry::StepIntended { inputs, .. } = self else { return None };
+        // Inputs in pieces deserialize to a payload that has neither JSON nor encoded bytes.
+        let has_whole_inputs = !inputs.bytes().is_empty() || inputs.coded().is_some();
+        if has_whole_inputs {
             return None;
         }
-        serde_json::from_slice(body).ok().map(|InPieces::StepIntended { inputs }| inputs.pieces)
+        let InPieces::StepIntended { inputs } = serde_json::from_slice::<InPieces>(body).ok()?;
+        Some(inputs.pieces)
     }
 
     /// Returns the fields of `started` that all runs of a definition share. A start in SQL builds the entry from them.

@@ -35,13 +35,15 @@ impl Run {
     /// Adds the field to `body`, the result of [`Entry::to_stored`], if the entry's call has used its key.
     #[doc(hidden)]
     pub fn write_key_forms(&self, entry: &Entry, body: &mut Vec<u8>) -> Result<(), serde_json::Error> {
-        let used = ended_attempt(entry).map(|(call, phase)| self.key_forms(call, phase));
-        if let Some(used) = used.filter(|used| !used.is_empty()) {
-            body.truncate(body.len() - END.len());
-            body.extend_from_slice(FIELD);
-            serde_json::to_writer(&mut *body, &used)?;
-            body.extend_from_slice(END);
+        let Some((call, phase)) = ended_attempt(entry) else { return Ok(()) };
+        let used = self.key_forms(call, phase);
+        if used.is_empty() {
+            return Ok(());
         }
+        body.truncate(body.len() - END.len());
+        body.extend_from_slice(FIELD);
+        serde_json::to_writer(&mut *body, &used)?;
+        body.extend_from_slice(END);
         Ok(())
     }
 

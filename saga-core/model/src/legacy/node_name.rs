@@ -35,6 +35,7 @@ impl NodeKind {
     /// If this is an undo, returns the name of its step, or [`NodeKind::UNKNOWN_STEP`].
     pub(crate) const fn undoes(&self) -> Option<&'static str> {
         match *self {
+            // A name with a space is a marker.
             NodeKind::Value(name) if !split(name, b' ').1.is_empty() => None,
             NodeKind::Value(name) if !same_text(name, "now") && !same_text(name, "new_uuid") => Some(name),
             _ => None,

@@ -55,6 +55,6 @@ impl ValueState {
 
     /// Returns the entry that settled the call, if there is one yet.
     pub(crate) fn settled(&self) -> Option<u64> {
-        Some(self.settled).filter(|sequence| *sequence > 0)
+        if self.settled > 0 { Some(self.settled) } else { None }
     }
 }
