@@ -78,9 +78,11 @@ impl JsonShape {
             _ => {}
         }
         // The path reaches the audit log, so it names an entry of a map by its position.
-        self.children(&node).into_iter().enumerate().try_for_each(|(position, (name, shape, json))| {
-            shape.fits(json, &if self.is_map_key(&name) { join(path, position.to_string()) } else { join(path, name) })
-        })
+        for (position, (name, shape, json)) in self.children(&node).into_iter().enumerate() {
+            let child_path = if self.is_map_key(&name) { join(path, position) } else { join(path, name) };
+            shape.fits(json, &child_path)?;
+        }
+        Ok(())
     }
 
     /// Returns the alternatives that have the kind and the tag of a value. If only one is left, a message can name the
@@ -99,6 +101,7 @@ impl JsonShape {
         found
     }
 
+    /// Returns whether the value has all tags of this shape. A tag is a required field with only one possible name.
     fn has_tags_of(&self, node: &Node<'_>) -> bool {
         let (
             JsonShape::Object(members) | JsonShape::OpenObject(members) | JsonShape::ObjectWithMap(members, _),

@@ -32,7 +32,10 @@ impl<'a> Digits<'a> {
     /// Returns the same digits as a JSON number.
     pub(super) fn json(&self) -> String {
         let sign = if self.is_negative { "-" } else { "" };
-        let whole = Some(self.whole.trim_start_matches('0')).filter(|whole| !whole.is_empty()).unwrap_or("0");
+        let whole = match self.whole.trim_start_matches('0') {
+            "" => "0",
+            digits => digits,
+        };
         let point = if self.fraction.is_empty() { "" } else { "." };
         let exponent = self.exponent.map(|exponent| format!("e{exponent}")).unwrap_or_default();
         format!("{sign}{whole}{point}{}{exponent}", self.fraction)
@@ -46,7 +49,10 @@ impl<'a> Digits<'a> {
             return Some("0".to_owned());
         }
         let zeros = i64::from(self.exponent.unwrap_or(0)) + self.whole.len() as i64 - significant.len() as i64;
-        let value = significant.parse::<u128>().ok()?.checked_mul(10_u128.checked_pow(zeros.try_into().ok()?)?)?;
+        // A negative number of trailing zeros means that the number has a fraction, as `1.25e1` has.
+        let zeros = u32::try_from(zeros).ok()?;
+        let scale = 10_u128.checked_pow(zeros)?;
+        let value = significant.parse::<u128>().ok()?.checked_mul(scale)?;
         Some(format!("{}{value}", if self.is_negative { "-" } else { "" }))
     }
 
@@ -57,7 +63,15 @@ impl<'a> Digits<'a> {
         if decimals > MAX_SCALE || decimals - exponent > MAX_SCALE || exponent > MAX_SCALE {
             return false;
         }
-        let append = |sum: u128, digit: u8| Some(sum * 10 + u128::from(digit - b'0')).filter(|sum| sum >> 96 == 0);
-        self.all().chain((decimals..exponent).map(|_| b'0')).try_fold(0, append).is_some()
+        // An exponent beyond the fraction appends zeros: `1.5e3` has the digits 1500.
+        let zeros = (decimals..exponent).map(|_| b'0');
+        let mut mantissa = 0_u128;
+        for digit in self.all().chain(zeros) {
+            mantissa = mantissa * 10 + u128::from(digit - b'0');
+            if mantissa >> 96 != 0 {
+                return false;
+            }
+        }
+        true
     }
 }

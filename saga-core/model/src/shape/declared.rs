@@ -41,7 +41,7 @@ impl Schemas {
     }
 
     /// Completes the shape that was inferred from a request, if its type has a schema.
-    pub(super) fn complete(&self, inferred: JsonShape, request: &Request) -> JsonShape {
+    pub(super) fn complete(&self, mut inferred: JsonShape, request: &Request) -> JsonShape {
         // Inside a newtype, only the name of the visitor tells the type.
         let is_type = |name: &str| {
             if name == request.declared_type {
@@ -49,11 +49,15 @@ impl Schemas {
             }
             request.is_internally_tagged() && request.visitor.contains(&format!(" for {name}>::deserialize"))
         };
-        self.declared.iter().filter(|(name, _)| is_type(name)).fold(inferred, |mut shape, (_, declared)| {
+        for (name, declared) in &self.declared {
+            if !is_type(name) {
+                continue;
+            }
             declared.is_used.store(true, Ordering::Relaxed);
-            fill(&mut shape, if request.maybe.is_some() { declared.shape.without_null() } else { &declared.shape });
-            shape
-        })
+            let declared_shape = if request.maybe.is_some() { declared.shape.without_null() } else { &declared.shape };
+            fill(&mut inferred, declared_shape);
+        }
+        inferred
     }
 }
 
@@ -101,6 +105,7 @@ fn with_all_tags(tag: &Member, declared: &[JsonShape]) -> JsonShape {
     any_of(declared.iter().cloned().chain(others))
 }
 
+/// Converts a JSON Schema to a shape.
 struct Converter<'a> {
     root: &'a Value,
     /// The references that are being followed, to detect recursive types.
@@ -110,15 +115,23 @@ struct Converter<'a> {
 
 impl<'a> Converter<'a> {
     fn convert(&mut self, schema: &'a Value) -> JsonShape {
-        let own = match &schema["type"] {
+        let base = match &schema["type"] {
             _ if let Some(constants) = constants(schema) => constants,
             Value::Array(names) => any_of(names.iter().map(|name| self.of_type(name, schema))),
             name => self.of_type(name, schema),
         };
-        let mut parts = Vec::from_iter(schema["$ref"].as_str().map(|reference| self.follow(reference)));
-        parts.extend(self.each(&schema["allOf"]).into_iter().flatten());
-        parts.extend(["oneOf", "anyOf"].into_iter().filter_map(|keyword| self.each(&schema[keyword])).map(any_of));
-        parts.iter().fold(own, |shape, part| both(&shape, part))
+        // A value must also match the reference, all of `allOf`, and an alternative of each of `oneOf` and `anyOf`.
+        let mut parts = Vec::new();
+        if let Some(reference) = schema["$ref"].as_str() {
+            parts.push(self.follow(reference));
+        }
+        parts.extend(self.each(&schema["allOf"]).unwrap_or_default());
+        for keyword in ["oneOf", "anyOf"] {
+            if let Some(alternatives) = self.each(&schema[keyword]) {
+                parts.push(any_of(alternatives));
+            }
+        }
+        parts.iter().fold(base, |shape, part| both(&shape, part))
     }
 
     fn each(&mut self, schemas: &'a Value) -> Option<Vec<JsonShape>> {
@@ -160,11 +173,12 @@ impl<'a> Converter<'a> {
 
     fn object(&mut self, schema: &'a Value) -> JsonShape {
         let is_required = |name: &str| schema["required"].as_array().is_some_and(|names| names.contains(&name.into()));
-        let members =
-            Vec::from_iter(schema["properties"].as_object().into_iter().flatten().map(|(name, schema)| Member {
-                presence: if is_required(name) { Presence::Required } else { Presence::Optional },
-                ..Member::required(name, self.convert(schema))
-            }));
+        let mut members = Vec::new();
+        for (name, property) in schema["properties"].as_object().into_iter().flatten() {
+            let presence = if is_required(name) { Presence::Required } else { Presence::Optional };
+            members.push(Member { presence, ..Member::required(name, self.convert(property)) });
+        }
+        // Collect the schemas of the fields that `properties` does not list. The schema `false` allows no such field.
         let patterns = schema["patternProperties"].as_object().into_iter().flat_map(serde_json::Map::values);
         let others =
             ["additionalProperties", "unevaluatedProperties"].into_iter().filter_map(|keyword| schema.get(keyword));
@@ -187,8 +201,10 @@ fn with_map(members: Vec<Member>, rest: JsonShape) -> JsonShape {
 
 /// Returns the shape of a schema that lists its values, if they are strings or `null`.
 fn constants(schema: &Value) -> Option<JsonShape> {
-    let values =
-        schema.get("const").map(std::slice::from_ref).or_else(|| Some(schema["enum"].as_array()?.as_slice()))?;
+    let values = match schema.get("const") {
+        Some(value) => std::slice::from_ref(value),
+        None => schema["enum"].as_array()?.as_slice(),
+    };
     let names = values.iter().filter(|value| !value.is_null()).map(|value| Some((value.as_str()?.to_owned(), None)));
     let shape = JsonShape::OneOf(names.collect::<Option<_>>()?);
     Some(if values.contains(&Value::Null) { shape.or_null() } else { shape })

@@ -87,10 +87,10 @@ impl Losses {
         let mut added = Vec::from_iter(members.iter().filter(|member| !stored.iter().any(|old| is_same(member, old))));
         for (index, old) in stored.iter().enumerate() {
             let field = join(path, &old.name);
-            match (
-                members.iter().find(|member| is_same(member, old)),
-                added.iter().position(|new| new.shape == old.shape),
-            ) {
+            let counterpart = members.iter().find(|member| is_same(member, old));
+            // A new field with the same shape is probably the old one under another name.
+            let renamed = added.iter().position(|new| new.shape == old.shape);
+            match (counterpart, renamed) {
                 (Some(member), _) if stored[..index].iter().any(|other| is_same(member, other)) => self.add(
                     format!("the field `{field}` is now another name of a stored field"),
                     "remove the alias: serde rejects a value that has both names",

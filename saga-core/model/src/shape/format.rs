@@ -112,7 +112,8 @@ impl Format {
     pub(super) fn describe(self, example: &str) -> String {
         let noun = match self {
             Format::Whole { bits, is_signed, is_non_zero } => {
-                let ((min, max), except) = (range(bits, is_signed), if is_non_zero { ", except 0" } else { "" });
+                let (min, max) = range(bits, is_signed);
+                let except = if is_non_zero { ", except 0" } else { "" };
                 return match (bits, is_signed) {
                     (128, true) => format!("a whole number from -2^127 to 2^127 - 1{except}"),
                     (128, false) => format!("a whole number from 0 to 2^128 - 1{except}"),
@@ -207,13 +208,7 @@ impl Format {
             Format::Decimal { .. } => match Digits::parse(text) {
                 Some(digits) if digits.fits_decimal() => None,
                 Some(_) => Some("must have at most 28 digits, or it would be rounded".to_owned()),
-                // The type ignores underscores, but only after the first digit and before any exponent.
-                None if !text.contains(['e', 'E'])
-                    && text.trim_start_matches(['+', '-']).starts_with(|first: char| first.is_ascii_digit())
-                    && Digits::parse(&text.replace('_', "")).is_some_and(|digits| digits.fits_decimal()) =>
-                {
-                    None
-                }
+                None if is_decimal_with_underscores(text) => None,
                 None => expected(),
             },
             Format::Nanoseconds if text.len() > 9 => expected(),
@@ -258,8 +253,19 @@ impl Format {
     }
 }
 
+/// Returns whether a decimal holds a text such as `1_000.50` exactly. The type ignores underscores, but only after the
+/// first digit and before any exponent.
+fn is_decimal_with_underscores(text: &str) -> bool {
+    let has_exponent = text.contains(['e', 'E']);
+    let starts_with_digit = text.trim_start_matches(['+', '-']).starts_with(|first: char| first.is_ascii_digit());
+    if has_exponent || !starts_with_digit {
+        return false;
+    }
+    Digits::parse(&text.replace('_', "")).is_some_and(|digits| digits.fits_decimal())
+}
+
 /// Returns whether a text starts with more digits than a decimal can hold.
 fn is_too_long(text: &str) -> bool {
-    text.bytes().take_while(|byte| byte.is_ascii_digit() || b"+-._".contains(byte)).filter(u8::is_ascii_digit).count()
-        >= 28
+    let number = text.bytes().take_while(|byte| byte.is_ascii_digit() || b"+-._".contains(byte));
+    number.filter(u8::is_ascii_digit).count() >= 28
 }

@@ -182,9 +182,14 @@ impl Explorer<'_> {
         let name = missing_field(&message)?;
         // A `#[serde(other)]` variant accepts any unknown name.
         let unknown = self.try_deserialize(&format!("{{{}:\"\\u0001\"}}", quoted(name))).err().unwrap_or_default();
-        let shape = unknown.strip_prefix("unknown variant `\u{1}`, expected ").map_or(JsonShape::Text(None), |names| {
-            JsonShape::OneOf(names.split('`').skip(1).step_by(2).map(|name| (name.to_owned(), None)).collect())
-        });
+        let shape = match unknown.strip_prefix("unknown variant `\u{1}`, expected ") {
+            Some(expected) => {
+                // serde's message lists the variants in backticks, so every second piece is a name.
+                let names = expected.split('`').skip(1).step_by(2);
+                JsonShape::OneOf(names.map(|name| (name.to_owned(), None)).collect())
+            }
+            None => JsonShape::Text(None),
+        };
         Some(Member::required(name, shape))
     }
 
@@ -208,9 +213,9 @@ impl Explorer<'_> {
         shapes.resize(length, JsonShape::Any);
         // The last fields of a tuple struct can have defaults.
         let needs_last = || {
-            let shorter = samples.get(..length.saturating_sub(1)).map(|rest| format!("[{}]", rest.join(",")));
-            shorter
-                .is_some_and(|text| self.try_deserialize(&text).is_err_and(|error| error.starts_with("invalid length")))
+            let Some(all_but_last) = samples.get(..length.saturating_sub(1)) else { return false };
+            let shorter = format!("[{}]", all_but_last.join(","));
+            self.try_deserialize(&shorter).is_err_and(|error| error.starts_with("invalid length"))
         };
         let is_exact = request.origin == Origin::Serde || needs_last();
         let shape = if is_exact { JsonShape::Tuple(shapes) } else { JsonShape::Prefix(shapes) };

@@ -42,7 +42,9 @@ impl JsonShape {
             JsonShape::Tuple(shapes) => tuple(items(shapes)),
             JsonShape::Map(key, value) => {
                 let mut schema = json!({"type": "object", "additionalProperties": value.schema(&[])});
-                key.key_schema().into_iter().for_each(|names| schema["propertyNames"] = names);
+                if let Some(names) = key.key_schema() {
+                    schema["propertyNames"] = names;
+                }
                 schema
             }
             JsonShape::Object(members) if members.is_empty() => json!({"type": "object"}),
@@ -73,14 +75,15 @@ impl JsonShape {
 
     /// Returns the schema for map keys of this shape, which are always strings.
     fn key_schema(&self) -> Option<Value> {
-        let whole = |(min, max): (i128, u128)| {
+        let non_zero_pattern = |min: i128, max: u128| {
             let negative = if min < 0 { format!("|-({})", up_to(min.unsigned_abs())) } else { String::new() };
-            (min <= 0, format!("{}{negative}", up_to(max)))
+            format!("{}{negative}", up_to(max))
         };
         let (has_zero, others) = match self {
-            JsonShape::Integer(min, max) => whole(((*min).into(), (*max).into())),
+            JsonShape::Integer(min, max) => (*min <= 0, non_zero_pattern(i128::from(*min), u128::from(*max))),
             JsonShape::Formatted(Format::Whole { bits, is_signed, is_non_zero }) => {
-                (!is_non_zero, whole(range(*bits, *is_signed)).1)
+                let (min, max) = range(*bits, *is_signed);
+                (!is_non_zero, non_zero_pattern(min, max))
             }
             JsonShape::Bool => return Some(json!({"type": "string", "enum": ["true", "false"]})),
             JsonShape::Formatted(Format::Decimal { .. }) => return Some(pattern(DECIMAL)),
@@ -157,10 +160,11 @@ fn one_of(variants: &[(String, Option<JsonShape>)], path: &str, docs: Docs<'_>) 
     if !names.is_empty() {
         choices.push(described(json!({"type": "string", "enum": names}), notes.as_deref()));
     }
-    let with_content = variants
-        .iter()
-        .filter_map(|(name, content)| Some(object(&[Member::required(name, content.clone()?)], path, docs)));
-    choices.extend(with_content);
+    for (name, content) in variants {
+        if let Some(content) = content {
+            choices.push(object(&[Member::required(name, content.clone())], path, docs));
+        }
+    }
     match choices.len() {
         0 => json!({"not": {}}),
         1 => choices.remove(0),
@@ -178,9 +182,14 @@ impl Format {
         let mut schema = match self {
             Format::Whole { bits, is_signed, is_non_zero } => {
                 // A `Value` cannot hold the limits of a 128-bit integer, so only the description has them.
-                let ((min, max), mut schema) = (range(bits, is_signed), json!({"type": "integer"}));
-                i64::try_from(min).into_iter().for_each(|min| schema["minimum"] = min.into());
-                u64::try_from(max).into_iter().for_each(|max| schema["maximum"] = max.into());
+                let (min, max) = range(bits, is_signed);
+                let mut schema = json!({"type": "integer"});
+                if let Ok(min) = i64::try_from(min) {
+                    schema["minimum"] = min.into();
+                }
+                if let Ok(max) = u64::try_from(max) {
+                    schema["maximum"] = max.into();
+                }
                 if is_non_zero {
                     schema["not"] = json!({"const": 0});
                 }

@@ -124,7 +124,9 @@ impl JsonShape {
     /// Replaces each number or string for which `replace` returns a text.
     fn with_numbers(&self, text: &str, replace: Replace<'_>) -> String {
         let mut numbers = Vec::new();
-        valid_json(text.as_bytes()).into_iter().for_each(|json| self.find_numbers(json, replace, &mut numbers));
+        if let Some(json) = valid_json(text.as_bytes()) {
+            self.find_numbers(json, replace, &mut numbers);
+        }
         let mut changed = String::new();
         let mut copied = 0;
         for (number, replacement) in numbers {

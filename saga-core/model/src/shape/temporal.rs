@@ -81,7 +81,7 @@ impl<'a> Scanner<'a> {
     fn digits(&mut self, min: usize, max: usize) -> Option<&'a str> {
         let (digits, rest) = self.rest.split_at(self.rest.bytes().take(max).take_while(u8::is_ascii_digit).count());
         self.rest = rest;
-        Some(digits).filter(|digits| digits.len() >= min)
+        if digits.len() >= min { Some(digits) } else { None }
     }
 
     /// Reads a number of this width, which chrono does not require to be padded.
@@ -103,15 +103,19 @@ impl<'a> Scanner<'a> {
             (None, _) => self.number(4, 9999)?,
             (Some(sign), Some(dialect @ (Dialect::Chrono | Dialect::Time))) => {
                 let is_chrono = dialect == Dialect::Chrono;
-                let year: i32 = if is_chrono { self.digits(1, usize::MAX) } else { self.digits(4, 6) }?.parse().ok()?;
-                let year = if sign == '-' { -year } else { year };
-                Some(year).filter(|year| !is_chrono || (-262_143..=262_142).contains(year))?
+                let digits = if is_chrono { self.digits(1, usize::MAX)? } else { self.digits(4, 6)? };
+                let magnitude: i32 = digits.parse().ok()?;
+                let year = if sign == '-' { -magnitude } else { magnitude };
+                if is_chrono && !(-262_143..=262_142).contains(&year) {
+                    return None;
+                }
+                year
             }
             (Some(_), _) => return None,
         };
         let date = (year, self.number_after('-', 12)?, self.number_after('-', 31)?);
         self.skip_space();
-        calendar_day(date).map(|_| date)
+        if calendar_day(date).is_some() { Some(date) } else { None }
     }
 
     fn time(&mut self, parts: &mut Parts<'a>, needs_seconds: bool) -> Option<()> {
@@ -130,6 +134,7 @@ impl<'a> Scanner<'a> {
         Some(())
     }
 
+    /// Reads an offset from UTC, such as `Z` or `+02:00`, and returns it in seconds.
     fn offset(&mut self) -> Option<i32> {
         let is_relaxed = self.dialect.is_none_or(|dialect| dialect == Dialect::Chrono);
         if is_relaxed {
@@ -145,8 +150,8 @@ impl<'a> Scanner<'a> {
         } else if self.take(&['Z', 'z']).is_some() {
             return Some(0);
         }
-        let sign =
-            if self.take(if is_relaxed { &['+', '-', '\u{2212}'] } else { &['+', '-'] })? == '+' { 1 } else { -1 };
+        let signs: &[char] = if is_relaxed { &['+', '-', '\u{2212}'] } else { &['+', '-'] };
+        let sign = if self.take(signs)? == '+' { 1 } else { -1 };
         let pair = |scanner: &mut Scanner<'_>, max| scanner.digits(2, 2)?.parse().ok().filter(|n: &i32| *n <= max);
         let mut seconds = pair(self, if self.is(Dialect::Time) { 25 } else { 23 })? * 3600;
         if self.is(Dialect::Time) {
@@ -264,7 +269,8 @@ impl Temporal {
         let point = if fraction.is_empty() { "" } else { "." };
         let date = format!("{year:04}-{month:02}-{day:02}");
         let time = format!("{hour:02}:{minute:02}:{second:02}{point}{fraction}");
-        let (sign, [hours, minutes, seconds]) = (if offset < 0 { '-' } else { '+' }, zone.map(i32::abs));
+        let sign = if offset < 0 { '-' } else { '+' };
+        let [hours, minutes, seconds] = zone.map(i32::abs);
         let offset = match (is_time_crate, offset, seconds) {
             (true, ..) => format!(" {sign}{hours:02}:{minutes:02}:{seconds:02}"),
             (false, 0, _) => "Z".to_owned(),

@@ -52,13 +52,15 @@ impl Filler<'_> {
     }
 
     fn is_filled(&self, field: &Field) -> bool {
-        self.is_marked_empty(field)
-            || match (&field.kind, field.control()) {
-                (FieldKind::Group(fields), _) => fields.iter().any(|field| self.is_filled(field)),
-                _ if !self.text(field).is_empty() => true,
-                (_, Control::Rows) => field.row_count(self.input) != Some(0),
-                _ => field.parts(self.input).iter().any(|part| self.is_filled(part)),
-            }
+        if self.is_marked_empty(field) {
+            return true;
+        }
+        match (&field.kind, field.control()) {
+            (FieldKind::Group(fields), _) => fields.iter().any(|field| self.is_filled(field)),
+            _ if !self.text(field).is_empty() => true,
+            (_, Control::Rows) => field.row_count(self.input) != Some(0),
+            _ => field.parts(self.input).iter().any(|part| self.is_filled(part)),
+        }
     }
 
     fn fail(&mut self, field: &Field, problem: String) -> Option<String> {
@@ -135,7 +137,11 @@ impl Filler<'_> {
             if key.as_ref().is_some_and(|key| !keys.insert(key.clone())) {
                 self.fail(key_field, "must differ from the other keys".to_owned());
             }
-            entries.extend(key.zip(Some(self.value_or_null(value_field))));
+            // Read the value even if the key is invalid, so that its errors are reported too.
+            let value = self.value_or_null(value_field);
+            if let Some(key) = key {
+                entries.push((key, value));
+            }
         }
         object(entries)
     }
@@ -162,14 +168,23 @@ impl Field {
                 let json = format
                     .convert(text, zone)
                     .ok_or_else(|| if has_zone { ZONE_PROBLEM.to_owned() } else { expected() })?;
-                let node = valid_json(json.as_bytes()).and_then(Node::parse).filter(|node| format.accepts(node));
-                return format.mistake(&node.ok_or_else(expected)?).map_or_else(|| Ok(json.clone()), Err);
+                let node = valid_json(json.as_bytes()).and_then(Node::parse).ok_or_else(expected)?;
+                if !format.accepts(&node) {
+                    return Err(expected());
+                }
+                if let Some(problem) = format.mistake(&node) {
+                    return Err(problem);
+                }
+                return Ok(json);
             }
             (_, FieldKind::Json(_)) => {
                 let json = valid_json(text.as_bytes()).ok_or_else(expected)?;
                 let misfit = shape.misfit(json.as_bytes()).err().map(|misfit| misfit.words("it"));
                 let problem = misfit.or_else(|| shape.mistake(json.as_bytes(), "it"));
-                return problem.map_or_else(|| Ok(json.to_owned()), |problem| Err(format!("is invalid: {problem}")));
+                return match problem {
+                    Some(problem) => Err(format!("is invalid: {problem}")),
+                    None => Ok(json.to_owned()),
+                };
             }
             (_, FieldKind::Text(_)) => Some(quoted(text)),
             (_, FieldKind::Integer(min, max)) => {

@@ -188,15 +188,18 @@ impl Field {
     /// Returns the display name: `Due date` for both `due_date` and `DueDate`.
     pub fn label(&self) -> String {
         let mut label = String::new();
-        for (character, previous) in self.name.chars().zip([' '].into_iter().chain(self.name.chars())) {
+        let mut previous = ' ';
+        for character in self.name.chars() {
             match character {
                 '_' | '-' => label.push(' '),
                 _ if label.is_empty() => label.extend(character.to_uppercase()),
                 _ if character.is_uppercase() && previous.is_lowercase() => {
-                    label.extend([' '].into_iter().chain(character.to_lowercase()))
+                    label.push(' ');
+                    label.extend(character.to_lowercase());
                 }
                 _ => label.push(character),
             }
+            previous = character;
         }
         label
     }
