@@ -51,7 +51,9 @@ impl<'a> Reader<'a> {
 
     /// Consumes a string, and returns it with its quotes and escapes.
     fn string(&mut self) -> Option<&'a [u8]> {
-        self.peek().filter(|byte| *byte == b'"')?;
+        if self.peek()? != b'"' {
+            return None;
+        }
         let mut end = 1;
         loop {
             match self.rest.get(end)? {

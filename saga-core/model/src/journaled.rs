@@ -101,8 +101,11 @@ impl Payload {
     #[doc(hidden)]
     pub fn round_tripped<T: Journaled>(value: &T) -> Result<Payload, PayloadError> {
         let payload = Payload::of(value)?;
-        if !always_round_trips::<T>() && std::mem::discriminant(&payload.read::<T>()?) != std::mem::discriminant(value)
-        {
+        if always_round_trips::<T>() {
+            return Ok(payload);
+        }
+        let is_same_variant = std::mem::discriminant(&payload.read::<T>()?) == std::mem::discriminant(value);
+        if !is_same_variant {
             let reason = "it is read back as another variant: the JSON must distinguish the variants, as it does \
                  without `untagged`";
             return Err(PayloadError::Decode { what: std::any::type_name::<T>(), why: reason.to_owned() });

@@ -87,17 +87,16 @@ impl Demand {
 
 impl Outage {
     fn starting(at: Timestamp) -> Outage {
-        let (trigger, maintenance_until, is_recovering, earned, probed) = Default::default();
         Outage {
             since: at,
-            trigger,
-            maintenance_until,
-            is_recovering,
+            trigger: None,
+            maintenance_until: None,
+            is_recovering: false,
             opened: at,
-            earned,
+            earned: 0,
             issued: at,
             issued_fragile: at,
-            probed,
+            probed: String::new(),
         }
     }
 
@@ -113,22 +112,27 @@ impl Outage {
         if until > now {
             state.get_or_insert_with(|| Outage::starting(now)).end_recovery(now);
         }
-        if let Some(outage) = state.as_mut().filter(|outage| until > outage.since || outage.maintenance_until.is_some())
-        {
+        let Some(outage) = state else { return };
+        // A window that had ended before this outage began does not belong to it.
+        if until > outage.since || outage.maintenance_until.is_some() {
             outage.maintenance_until = Some(until);
         }
     }
 
+    /// Opens the breaker again if it is recovering, and drops the passes that answers have earned.
     fn end_recovery(&mut self, at: Timestamp) {
-        if std::mem::take(&mut self.is_recovering) {
-            (self.opened, self.earned) = (at, 0);
+        if self.is_recovering {
+            self.is_recovering = false;
+            self.opened = at;
+            self.earned = 0;
         }
     }
 
     /// Records the answer to an attempt that started at this time.
     pub fn add_answer(&mut self, started: Timestamp) {
         if self.is_current(started) {
-            (self.is_recovering, self.earned) = (true, self.earned.saturating_add(2).min(MAX_PASSES));
+            self.is_recovering = true;
+            self.earned = self.earned.saturating_add(2).min(MAX_PASSES);
         }
     }
 
@@ -204,7 +208,8 @@ impl Outage {
         }
         outage.issued = now;
         // Close the breaker if the service has earned the maximum, or if passes are left over.
-        if std::mem::take(&mut outage.earned) == MAX_PASSES || left > 0 {
+        let earned = std::mem::take(&mut outage.earned);
+        if earned == MAX_PASSES || left > 0 {
             *state = None;
         }
         passes

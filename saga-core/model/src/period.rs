@@ -22,7 +22,8 @@ impl Bound {
     pub fn parse(text: &str, zone: &TimeZone) -> Option<Bound> {
         let text = text.trim();
         let is_date = !text.split('[').next().unwrap_or_default().contains([' ', 'T', 't']);
-        let (first, last): (ZonedDateTime, Option<jiff::Timestamp>) = if text.contains('[') {
+        // A local time without an offset occurs twice when the clocks go back. `later` is then its second occurrence.
+        let (first, later): (ZonedDateTime, Option<jiff::Timestamp>) = if text.contains('[') {
             (text.parse().ok()?, None)
         } else if let Ok(instant) = text.parse::<jiff::Timestamp>() {
             (instant.to_zoned_datetime(zone.clone()), None)
@@ -35,7 +36,7 @@ impl Bound {
                 .checked_add(1.day())
                 .map_or(Timestamp::LATEST, |next| Timestamp(next.timestamp().as_microsecond() - 1))
         } else {
-            Timestamp(last.unwrap_or(first.timestamp()).as_microsecond())
+            Timestamp(later.unwrap_or(first.timestamp()).as_microsecond())
         };
         Some(Bound { first: Timestamp(first.timestamp().as_microsecond()), last, is_date })
     }

@@ -64,13 +64,20 @@ impl Recovery {
     /// Returns a recovery that starts `now`. It includes the period of an `earlier` one that is unfinished.
     #[doc(hidden)]
     pub fn new(earlier: Option<&Recovery>, since: Timestamp, now: Timestamp, by: &str, reason: &str) -> Recovery {
-        let unfinished = earlier.filter(|earlier| earlier.finished.is_none());
-        let since = unfinished.map_or(since, |earlier| earlier.lost.since.min(since));
-        // Runs tell two recoveries apart by their ends, and the new server's clock may be behind.
-        let until = earlier.map_or(now, |earlier| now.max(Timestamp(earlier.lost.until.0.saturating_add(1))));
-        let lost = LostPeriod { since, until: until.max(since) };
-        let mut history = earlier.map(|earlier| earlier.history.clone()).unwrap_or_default();
-        history.extend(earlier.filter(|earlier| earlier.finished.is_some()).map(|earlier| earlier.lost));
+        let mut lost = LostPeriod { since, until: now };
+        let mut history: Vec<LostPeriod> = Vec::new();
+        if let Some(earlier) = earlier {
+            history.extend_from_slice(&earlier.history);
+            if earlier.finished.is_some() {
+                history.push(earlier.lost);
+            } else {
+                lost.since = since.min(earlier.lost.since);
+            }
+            // Runs tell two recoveries apart by their ends, and the new server's clock may be behind.
+            let after_earlier = Timestamp(earlier.lost.until.0.saturating_add(1));
+            lost.until = now.max(after_earlier);
+        }
+        lost.until = lost.until.max(lost.since);
         if history.len() > MAX_HISTORY {
             let oldest = history.remove(0);
             history[0].since = history[0].since.min(oldest.since);

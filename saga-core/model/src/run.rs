@@ -138,7 +138,8 @@ impl From<SystemTime> for Timestamp {
 impl From<Timestamp> for SystemTime {
     fn from(timestamp: Timestamp) -> SystemTime {
         let micros = timestamp.min(Timestamp::LATEST).0;
-        let (epoch, distance) = (SystemTime::UNIX_EPOCH, Duration::from_micros(micros.unsigned_abs()));
+        let epoch = SystemTime::UNIX_EPOCH;
+        let distance = Duration::from_micros(micros.unsigned_abs());
         if micros < 0 { epoch.checked_sub(distance).unwrap_or(epoch) } else { epoch + distance }
     }
 }
@@ -198,7 +199,8 @@ impl fmt::Display for Timestamp {
     /// Formats the timestamp as RFC 3339 in UTC, with microseconds.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // jiff ends at the year 9999, and every `i64` must be printable.
-        let (cycles, micros) = (self.0.div_euclid(MICROS_PER_400_YEARS), self.0.rem_euclid(MICROS_PER_400_YEARS));
+        let cycles = self.0.div_euclid(MICROS_PER_400_YEARS);
+        let micros = self.0.rem_euclid(MICROS_PER_400_YEARS);
         let time = EPOCH.saturating_add(SignedDuration::from_micros(micros));
         let (year, month, day) = (i64::from(time.year()) + 400 * cycles, time.month(), time.day());
         let (hour, minute, second, micros) = (time.hour(), time.minute(), time.second(), micros % 1_000_000);

@@ -28,7 +28,12 @@ impl<K: Ord + Copy, V> SparseMap<K, V> {
     /// Inserts or replaces a value. It takes linear time if a greater key was inserted before.
     pub fn insert(&mut self, key: K, value: V) {
         match self.position(key) {
-            Ok(position) => self.len += usize::from(self.slots[position].1.replace(value).is_none()),
+            Ok(position) => {
+                let was_gap = self.slots[position].1.replace(value).is_none();
+                if was_gap {
+                    self.len += 1;
+                }
+            }
             Err(position) => {
                 if self.slots.is_empty() {
                     self.slots.reserve_exact(1);

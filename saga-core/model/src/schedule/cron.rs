@@ -68,11 +68,13 @@ impl Cron {
     /// Declaring a schedule logs them. Call this to show them to the person who entered the expression.
     pub fn warnings(&self) -> Vec<String> {
         let Cron { text, zone, .. } = self;
-        let mut warnings = Vec::from_iter(
-            dialects::ambiguity(text).map(|(why, remedy)| format!("`{text}` is ambiguous. {why}: {remedy}")),
-        );
+        let mut warnings = Vec::new();
+        if let Some((why, remedy)) = dialects::ambiguity(text) {
+            warnings.push(format!("`{text}` is ambiguous. {why}: {remedy}"));
+        }
         // The system's database also has files such as `localtime`.
-        if !TimeZoneDatabase::bundled().get(zone).is_ok_and(|zone| !zone.is_unknown()) {
+        let is_iana_zone = TimeZoneDatabase::bundled().get(zone).is_ok_and(|zone| !zone.is_unknown());
+        if !is_iana_zone {
             warnings.push(format!("the time zone `{zone}` may differ from worker to worker: {ZONE_ADVICE}"));
         }
         warnings
@@ -178,6 +180,7 @@ impl Calendar {
         }
     }
 
+    /// Returns whether this occurrence of a local time gets a run. Only a time that occurs twice can be left out.
     fn is_chosen(&self, local: DateTime, offset: Offset) -> bool {
         match (self.zone.to_ambiguous_timestamp(local).offset(), self.repeated) {
             (AmbiguousOffset::Fold { before, .. }, Repeated::First) => offset == before,

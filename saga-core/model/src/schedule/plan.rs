@@ -1,6 +1,8 @@
 //! The stored state of a schedule, and the policies that determine which due times get a run.
 //!
-//! A due time is either skipped or added to the backlog. Runs start only from the backlog.
+//! A due time is either skipped or added to the backlog. Runs start only from the backlog. A *backfill* adds past
+//! times to it. A *lost period* is one whose commits the store may have lost in a restore, so a time in it may have had
+//! a run of which no record is left.
 
 use super::cron::{Cron, CronError};
 use super::time::ScheduledTime;
@@ -221,6 +223,7 @@ impl Plan {
         self.problem = None;
     }
 
+    /// Returns the instant after which the next scheduled time is searched.
     fn cursor(&self) -> Timestamp {
         self.seen_until.max(self.declared.from.minus(MICROSECOND))
     }
@@ -274,7 +277,9 @@ impl Plan {
                 }
                 Missed::RunLast | Missed::RunNone => Some((first, last)),
             };
-            missed.into_iter().for_each(|times| self.skip(times, "no worker was available in time"));
+            if let Some(times) = missed {
+                self.skip(times, "no worker was available in time");
+            }
         }
         match on_time {
             Some(times) if is_busy && self.declared.overlap == Overlap::Skip => {
@@ -291,17 +296,17 @@ impl Plan {
             Some(if first == last { format!("{first}: {reason}") } else { format!("{first} to {last}: {reason}") });
     }
 
+    /// Adds the times from `first` to `last` to the backlog. Extends its last period if they continue that period.
     fn queue(&mut self, first: ScheduledTime, last: ScheduledTime, backfilled: Option<Timestamp>) {
         let cron = &self.declared.cron;
-        match self.backlog.back_mut() {
-            Some(before)
-                if (&before.cron, before.backfilled) == (cron, backfilled)
-                    && cron.times_after(before.last.instant()).next() == Some(first) =>
-            {
-                before.last = last
+        if let Some(previous) = self.backlog.back_mut() {
+            let has_same_origin = previous.cron == *cron && previous.backfilled == backfilled;
+            if has_same_origin && cron.times_after(previous.last.instant()).next() == Some(first) {
+                previous.last = last;
+                return;
             }
-            _ => self.backlog.push_back(Period { cron: cron.clone(), first, last, backfilled }),
         }
+        self.backlog.push_back(Period { cron: cron.clone(), first, last, backfilled });
     }
 
     /// Removes and returns the next time of the backlog, if its run may start now, with the time of its backfill.
