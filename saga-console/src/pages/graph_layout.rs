@@ -1,6 +1,8 @@
 //! Layered top-down layout of a directed graph, in the style of Sugiyama. Pure geometry, in pixels.
 //!
 //! A *layer* is a horizontal row of the drawing. A *back edge* closes a cycle, and is laid out as if it were reversed.
+//! A *slot* is the space that a node, a label or a passing edge takes up in a layer. The *route* of an edge lists its
+//! slots from top to bottom.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -47,6 +49,38 @@ const MAIN_EDGE_WEIGHT: i64 = 100;
 
 /// The number of sweeps that move nodes towards their neighbours. This is enough for realistic graphs to converge.
 const ROUNDS: usize = 12;
+/// The number of final sweeps that keep the order within each layer, so that the positions can settle.
+const SETTLING_ROUNDS: usize = 4;
+
+/// The width of the slot in which an edge crosses a layer without a label.
+const CROSSING_WIDTH: i32 = 8;
+
+/// An edge that points down. If it is a back edge, `upper` is its target and `lower` is its source.
+struct DownwardEdge {
+    /// The position of the edge in the input.
+    index: usize,
+    upper: usize,
+    lower: usize,
+    is_back: bool,
+    label: Option<(i32, i32)>,
+    weight: i64,
+}
+
+/// The slots that an edge passes through.
+#[derive(Clone, Default)]
+struct Route {
+    /// The indices of the slots, from top to bottom.
+    slots: Vec<usize>,
+    /// The index of the slot that holds the edge's label.
+    label_slot: Option<usize>,
+    is_back: bool,
+}
+
+/// The vertical extent of a layer.
+struct Band {
+    top: i32,
+    height: i32,
+}
 
 /// A slot in a layer: a node, a label, or a point where a longer edge crosses the layer.
 struct Slot {
@@ -59,122 +93,180 @@ struct Slot {
     down: Vec<(usize, i64)>,
 }
 
+impl Slot {
+    fn new(layer: usize, width: i32) -> Slot {
+        Slot { layer, width, x: 0, up: Vec::new(), down: Vec::new() }
+    }
+}
+
 /// Lays out nodes of the given widths. The first node is the start. Self-loops and edges to missing nodes get an empty
 /// path.
 pub(crate) fn lay_out(widths: &[i32], edges: &[Edge]) -> Layout {
-    let is_valid = |edge: &Edge| edge.from < widths.len() && edge.to < widths.len() && edge.from != edge.to;
-    let back_edges = find_back_edges(widths.len(), edges);
-    let oriented = |index: usize, edge: &Edge| {
-        if back_edges.contains(&index) { (edge.to, edge.from) } else { (edge.from, edge.to) }
-    };
-    // The index of each valid edge, with its upper and its lower node.
-    let forward: Vec<(usize, (usize, usize))> = edges
-        .iter()
-        .enumerate()
-        .filter(|(_, edge)| is_valid(edge))
-        .map(|(index, edge)| (index, oriented(index, edge)))
-        .collect();
-    let mut layers = vec![0_usize; widths.len()];
-    // Assign layers by longest path from the start. With back edges reversed the graph is acyclic, so this converges.
-    for _ in 0..widths.len() {
-        for (_, (from, to)) in &forward {
-            layers[*to] = layers[*to].max(layers[*from] + 1);
-        }
+    let downward_edges = point_edges_down(widths.len(), edges);
+    let mut node_layers = assign_layers(widths.len(), &downward_edges);
+
+    let label_heights = reserve_label_layers(&downward_edges, &node_layers);
+    let last_node_layer = node_layers.iter().copied().max().unwrap_or_default();
+    let bands = bands(last_node_layer, &label_heights);
+    // Each node moves down by the number of label layers above it.
+    for layer in &mut node_layers {
+        *layer += label_heights.range(..*layer).count();
     }
-    // Reserve a layer for labels next to the source of each labelled edge. If A leads to B in the next layer and B back
-    // to A, the two edges would overlap, so such a back edge gets that extra layer even without a label. Each key is
-    // the layer of nodes above the extra layer, and each value is the height of its tallest label.
-    let mut label_heights = BTreeMap::<usize, i32>::new();
-    for (index, (from, to)) in &forward {
-        let (label, is_back) = (edges[*index].label, back_edges.contains(index));
-        if label.is_some() || is_back && layers[*from] + 1 == layers[*to] {
-            let height = label_heights.entry(if is_back { layers[*to] - 1 } else { layers[*from] }).or_default();
-            *height = label.unwrap_or_default().1.max(*height);
-        }
+
+    // The nodes get the first slots, so a node and its slot have the same index.
+    let mut slots: Vec<Slot> =
+        widths.iter().zip(&node_layers).map(|(width, layer)| Slot::new(*layer, *width)).collect();
+    let mut routes = vec![Route::default(); edges.len()];
+    for edge in &downward_edges {
+        routes[edge.index] = add_route(&mut slots, edge);
     }
-    let bands = bands(layers.iter().copied().max().unwrap_or_default(), &label_heights);
-    // Renumber the layers: each node moves down by the number of label layers above it.
-    layers.iter_mut().for_each(|layer| *layer += label_heights.range(..*layer).count());
-    // Give each node a slot with the same index, and each edge a slot in every layer that it crosses. A route lists the
-    // slots of an edge from top to bottom, and `labels` has the slot that holds its label.
-    let slot = |layer, width| Slot { layer, width, x: 0, up: Vec::new(), down: Vec::new() };
-    let mut slots: Vec<Slot> = widths.iter().zip(&layers).map(|(width, layer)| slot(*layer, *width)).collect();
-    let (mut routes, mut labels) = (vec![Vec::new(); edges.len()], vec![None; edges.len()]);
-    for (index, (from, to)) in &forward {
-        let mut route = vec![*from];
-        let label_layer = if back_edges.contains(index) { layers[*to] - 1 } else { layers[*from] + 1 };
-        for layer in layers[*from] + 1..layers[*to] {
-            let label = edges[*index].label.filter(|_| layer == label_layer);
-            labels[*index] = labels[*index].or(label.map(|_| slots.len()));
-            slots.push(slot(layer, label.map_or(8, |(width, _)| width)));
-            route.push(slots.len() - 1);
-        }
-        route.push(*to);
-        for pair in route.windows(2) {
-            let weight = if edges[*index].is_secondary { 1 } else { MAIN_EDGE_WEIGHT };
-            slots[pair[0]].down.push((pair[1], weight));
-            slots[pair[1]].up.push((pair[0], weight));
-        }
-        routes[*index] = route;
-    }
-    // Position the slots horizontally, and convert them to coordinates that start at the left margin.
+
     position_layers(&mut slots);
-    let left = slots.iter().map(|slot| slot.x - slot.width / 2).min().unwrap_or_default() - MARGIN;
-    let right = slots.iter().map(|slot| slot.x + slot.width / 2).max().unwrap_or_default() + MARGIN;
-    let top = |slot: &Slot| bands[slot.layer].0;
-    let nodes = slots.iter().map(|slot| NodeBox { x: slot.x - left, y: top(slot), width: slot.width });
-    let nodes: Vec<NodeBox> = nodes.collect();
-    let heights = Vec::from_iter(slots.iter().map(|slot| bands[slot.layer].1));
-    let centre = |slot: usize| (nodes[slot].x, nodes[slot].y + heights[slot] / 2);
-    let labels = labels.into_iter().map(|slot| slot.map(centre)).collect();
-    let paths = routes
-        .iter()
-        .enumerate()
-        .map(|(index, route)| path_points(route, &nodes, &heights, back_edges.contains(&index)))
-        .collect();
-    let height = nodes.iter().map(|node| node.y).max().unwrap_or_default() + HEIGHT + MARGIN;
-    Layout { width: right - left, height, nodes: nodes[..widths.len()].to_vec(), paths, labels }
+    to_coordinates(&slots, &bands, &routes, widths.len())
 }
 
-/// Returns the top and the height of each layer. `label_heights` has the layers of nodes that labels follow.
-fn bands(last: usize, label_heights: &BTreeMap<usize, i32>) -> Vec<(i32, i32)> {
-    let (mut bands, mut top) = (Vec::new(), MARGIN);
-    for layer in 0..=last {
-        let labels = label_heights.get(&layer);
-        bands.push((top, HEIGHT));
-        bands.extend(labels.map(|height| (top + HEIGHT + LABEL_GAP, *height)));
-        top += HEIGHT + labels.map_or(VERTICAL_GAP, |height| height + 2 * LABEL_GAP);
+/// Reverses the back edges, which makes the graph acyclic. Drops self-loops and edges to missing nodes.
+fn point_edges_down(node_count: usize, edges: &[Edge]) -> Vec<DownwardEdge> {
+    let back_edges = find_back_edges(node_count, edges);
+    let mut downward_edges = Vec::new();
+    for (index, edge) in edges.iter().enumerate() {
+        let has_missing_node = edge.from >= node_count || edge.to >= node_count;
+        if has_missing_node || edge.from == edge.to {
+            continue;
+        }
+        let is_back = back_edges.contains(&index);
+        let (upper, lower) = if is_back { (edge.to, edge.from) } else { (edge.from, edge.to) };
+        let weight = if edge.is_secondary { 1 } else { MAIN_EDGE_WEIGHT };
+        downward_edges.push(DownwardEdge { index, upper, lower, is_back, label: edge.label, weight });
+    }
+    downward_edges
+}
+
+/// Returns the layer of each node, which is the length of the longest path to it.
+fn assign_layers(node_count: usize, edges: &[DownwardEdge]) -> Vec<usize> {
+    let mut layers = vec![0_usize; node_count];
+    // The graph is acyclic, so every path has fewer than `node_count` edges.
+    for _ in 0..node_count {
+        for edge in edges {
+            layers[edge.lower] = layers[edge.lower].max(layers[edge.upper] + 1);
+        }
+    }
+    layers
+}
+
+/// Reserves a layer for labels next to the source of each labelled edge.
+///
+/// Each key of the result is a layer of nodes that has a label layer below it. Its value is the height of the tallest
+/// label there.
+fn reserve_label_layers(edges: &[DownwardEdge], node_layers: &[usize]) -> BTreeMap<usize, i32> {
+    let mut label_heights = BTreeMap::<usize, i32>::new();
+    for edge in edges {
+        // If A leads to B in the next layer and B back to A, the two edges would overlap. Such a back edge therefore
+        // gets the extra layer even without a label.
+        let is_short_back_edge = edge.is_back && node_layers[edge.upper] + 1 == node_layers[edge.lower];
+        if edge.label.is_some() || is_short_back_edge {
+            let layer_above = if edge.is_back { node_layers[edge.lower] - 1 } else { node_layers[edge.upper] };
+            let (_, label_height) = edge.label.unwrap_or_default();
+            let tallest = label_heights.entry(layer_above).or_default();
+            *tallest = label_height.max(*tallest);
+        }
+    }
+    label_heights
+}
+
+/// Returns the extent of each layer, including the label layers that [`reserve_label_layers`] has reserved.
+fn bands(last_node_layer: usize, label_heights: &BTreeMap<usize, i32>) -> Vec<Band> {
+    let mut bands = Vec::new();
+    let mut top = MARGIN;
+    for layer in 0..=last_node_layer {
+        bands.push(Band { top, height: HEIGHT });
+        top += HEIGHT;
+        if let Some(&height) = label_heights.get(&layer) {
+            bands.push(Band { top: top + LABEL_GAP, height });
+            top += height + 2 * LABEL_GAP;
+        } else {
+            top += VERTICAL_GAP;
+        }
     }
     bands
 }
 
+/// Gives an edge a slot in every layer that it crosses, and connects each slot of its route to the next.
+fn add_route(slots: &mut Vec<Slot>, edge: &DownwardEdge) -> Route {
+    let upper_layer = slots[edge.upper].layer;
+    let lower_layer = slots[edge.lower].layer;
+    let layer_next_to_source = if edge.is_back { lower_layer - 1 } else { upper_layer + 1 };
+
+    let mut route = Route { slots: vec![edge.upper], label_slot: None, is_back: edge.is_back };
+    for layer in upper_layer + 1..lower_layer {
+        let slot_index = slots.len();
+        route.slots.push(slot_index);
+        if let Some((label_width, _)) = edge.label
+            && layer == layer_next_to_source
+        {
+            route.label_slot = Some(slot_index);
+            slots.push(Slot::new(layer, label_width));
+        } else {
+            slots.push(Slot::new(layer, CROSSING_WIDTH));
+        }
+    }
+    route.slots.push(edge.lower);
+
+    for pair in route.slots.windows(2) {
+        slots[pair[0]].down.push((pair[1], edge.weight));
+        slots[pair[1]].up.push((pair[0], edge.weight));
+    }
+    route
+}
+
+/// Converts the positioned slots to coordinates that start at the left margin.
+fn to_coordinates(slots: &[Slot], bands: &[Band], routes: &[Route], node_count: usize) -> Layout {
+    let left = slots.iter().map(|slot| slot.x - slot.width / 2).min().unwrap_or_default() - MARGIN;
+    let right = slots.iter().map(|slot| slot.x + slot.width / 2).max().unwrap_or_default() + MARGIN;
+    let boxes: Vec<NodeBox> =
+        slots.iter().map(|slot| NodeBox { x: slot.x - left, y: bands[slot.layer].top, width: slot.width }).collect();
+    let heights: Vec<i32> = slots.iter().map(|slot| bands[slot.layer].height).collect();
+    let centre = |slot: usize| (boxes[slot].x, boxes[slot].y + heights[slot] / 2);
+    let top_of_last_layer = boxes.iter().map(|slot_box| slot_box.y).max().unwrap_or_default();
+    Layout {
+        width: right - left,
+        height: top_of_last_layer + HEIGHT + MARGIN,
+        nodes: boxes[..node_count].to_vec(),
+        paths: routes.iter().map(|route| path_points(&route.slots, &boxes, &heights, route.is_back)).collect(),
+        labels: routes.iter().map(|route| route.label_slot.map(centre)).collect(),
+    }
+}
+
 /// Returns the indices of the edges that close a cycle, found by depth-first search.
 fn find_back_edges(node_count: usize, edges: &[Edge]) -> BTreeSet<usize> {
-    let (mut closing, mut seen, mut on_stack) = (BTreeSet::new(), vec![false; node_count], vec![false; node_count]);
+    let mut back_edges = BTreeSet::new();
+    let mut seen = vec![false; node_count];
+    let mut on_stack = vec![false; node_count];
     for start in 0..node_count {
-        // The stack of the search: each node, with the index at which to resume the scan of `edges`.
-        let mut route = vec![(start, 0)];
-        while let Some((at, next)) = route.pop() {
-            if next == 0 {
-                if seen[at] {
+        // Each entry is a node, with the index at which to resume the scan of `edges`.
+        let mut stack = vec![(start, 0)];
+        while let Some((node, resume_at)) = stack.pop() {
+            if resume_at == 0 {
+                if seen[node] {
                     continue;
                 }
-                (seen[at], on_stack[at]) = (true, true);
+                seen[node] = true;
+                on_stack[node] = true;
             }
-            let leaving = edges.iter().enumerate().skip(next).find(|(_, edge)| edge.from == at && edge.to < node_count);
-            let Some((index, edge)) = leaving else {
-                on_stack[at] = false;
+            let mut unscanned = edges.iter().enumerate().skip(resume_at);
+            let Some((index, edge)) = unscanned.find(|(_, edge)| edge.from == node && edge.to < node_count) else {
+                on_stack[node] = false;
                 continue;
             };
-            route.push((at, index + 1));
+            stack.push((node, index + 1));
             if on_stack[edge.to] {
-                closing.insert(index);
+                back_edges.insert(index);
             } else if !seen[edge.to] {
-                route.push((edge.to, 0));
+                stack.push((edge.to, 0));
             }
         }
     }
-    closing
+    back_edges
 }
 
 /// Orders each layer to reduce crossings, and moves its slots towards their neighbours.
@@ -193,14 +285,13 @@ fn position_layers(slots: &mut [Slot]) {
             let layer = &mut layers[if is_down { step } else { last - step }];
             let target: Vec<(i32, usize)> =
                 layer.iter().map(|index| (barycentre(slots, *index, is_down), *index)).collect();
-            // The last four sweeps keep the order, so that the positions can settle.
-            if round < ROUNDS - 4 {
+            if round < ROUNDS - SETTLING_ROUNDS {
                 let mut order = target.clone();
                 order.sort_by_key(|(x, _)| *x);
                 *layer = order.into_iter().map(|(_, index)| index).collect();
             }
-            let at = |index: usize| target.iter().find(|(_, other)| *other == index).map_or(0, |(x, _)| *x);
-            spread(slots, layer, at);
+            let target_x = |index: usize| target.iter().find(|(_, other)| *other == index).map_or(0, |(x, _)| *x);
+            spread(slots, layer, target_x);
         }
     }
 }
@@ -209,17 +300,16 @@ fn position_layers(slots: &mut [Slot]) {
 fn barycentre(slots: &[Slot], index: usize, above: bool) -> i32 {
     let slot = &slots[index];
     let neighbours = if above { &slot.up } else { &slot.down };
-    let (sum, weight) = neighbours
-        .iter()
-        .fold((0, 0), |(sum, all), (other, weight)| (sum + i64::from(slots[*other].x) * weight, all + weight));
-    if weight == 0 { slot.x } else { i32::try_from(sum / weight).unwrap_or(slot.x) }
+    let weighted_sum: i64 = neighbours.iter().map(|(other, weight)| i64::from(slots[*other].x) * weight).sum();
+    let total_weight: i64 = neighbours.iter().map(|(_, weight)| weight).sum();
+    if total_weight == 0 { slot.x } else { i32::try_from(weighted_sum / total_weight).unwrap_or(slot.x) }
 }
 
 /// Moves the slots of a layer as close to their targets as their order allows. It packs the slots once from the left
 /// and once from the right, and averages the positions. Neither packing has overlaps, so the average has none.
 fn spread(slots: &mut [Slot], layer: &[usize], target: impl Fn(usize) -> i32) {
     let min_distance =
-        |slots: &[Slot], one: usize, other: usize| (slots[one].width + slots[other].width) / 2 + HORIZONTAL_GAP;
+        |slots: &[Slot], left: usize, right: usize| (slots[left].width + slots[right].width) / 2 + HORIZONTAL_GAP;
     let mut from_left: Vec<i32> = layer.iter().map(|index| target(*index)).collect();
     let mut from_right = from_left.clone();
     for at in 1..layer.len() {
@@ -229,7 +319,9 @@ fn spread(slots: &mut [Slot], layer: &[usize], target: impl Fn(usize) -> i32) {
             .min(from_right[mirrored + 1] - min_distance(slots, layer[mirrored], layer[mirrored + 1]));
     }
     // Then shift the whole layer, so that main edges stay straight and secondary ones bend.
-    let (mut offset, mut total_weight) = (0_i64, 1_i64);
+    let mut offset = 0_i64;
+    // Starting at 1 avoids a division by zero if the layer has no edges.
+    let mut total_weight = 1_i64;
     for (at, index) in layer.iter().enumerate() {
         slots[*index].x = (from_left[at] + from_right[at]) / 2;
         let weight: i64 = slots[*index].up.iter().chain(&slots[*index].down).map(|(_, weight)| weight).sum();
@@ -248,7 +340,8 @@ fn path_points(route: &[usize], nodes: &[NodeBox], heights: &[i32], is_back_edge
         let mut node = nodes[*index];
         // Edges attach at the centre of a node, where a back edge would seem to point down like the others. Move its
         // ends a quarter of the width to the side.
-        if is_back_edge && (at == 0 || at + 1 == route.len()) {
+        let is_end = at == 0 || at + 1 == route.len();
+        if is_back_edge && is_end {
             let neighbour = nodes[route[at.abs_diff(1)]];
             node.x += if neighbour.x < node.x { -node.width / 4 } else { node.width / 4 };
         }
