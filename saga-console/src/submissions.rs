@@ -1,4 +1,6 @@
 //! A bounded cache of recent form submissions and their outcomes.
+//!
+//! [`crate::duplicate_forms`] uses it to detect duplicates and repeats, and defines both terms.
 
 use crate::error::PageError;
 use crate::fields::Fields;
@@ -81,6 +83,7 @@ impl Submissions {
         Ok(sender)
     }
 
+    /// Remembers that these values were submitted just now, for [`Submissions::repeated`].
     pub(crate) fn keep_values(&self, values: FormDigest) {
         let repeatable = &mut self.cache().repeatable;
         repeatable.push_front((values, Instant::now()));
@@ -99,7 +102,9 @@ impl Submissions {
     pub(crate) fn repeated(&self, values: FormDigest, submission: FormDigest) -> Option<Instant> {
         let cache = self.cache();
         let (_, at) = cache.repeatable.iter().find(|(known, _)| *known == values)?;
-        Some(*at).filter(|at| at.elapsed() < REPEAT_PERIOD && !cache.submissions.contains_key(&submission))
+        let is_recent = at.elapsed() < REPEAT_PERIOD;
+        let is_duplicate = cache.submissions.contains_key(&submission);
+        if is_recent && !is_duplicate { Some(*at) } else { None }
     }
 
     pub(crate) fn keep_answer(&self, key: AnswerKey, submitted: Fields) {
