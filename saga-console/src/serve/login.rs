@@ -44,12 +44,13 @@ pub(super) fn identity(request: &Parts) -> Option<Identity> {
 
 /// Adds the user's identity to the request, if it has one.
 pub(super) async fn identify(State(login): State<Arc<Login>>, request: Request, next: Next) -> Response {
-    // The page of a refusal needs the assets too.
+    // Assets are served to everybody, because the "No access" page needs its style sheet too.
     if request.uri().path().starts_with("/assets/") {
         return next.run(request).await;
     }
     let (mut parts, body) = request.into_parts();
-    // The headers take precedence, so that a person behind the proxy cannot act under a second ID.
+    // A request can have both a proxy's identity headers and a session cookie. The headers take precedence, so that a
+    // person behind the proxy cannot act under a second ID.
     let found = match login.proxy_for(&parts) {
         Some(proxy) => match proxy.identity(&parts, login.origin(&parts)) {
             Ok(identity) => proxy.audit_once(&identity, login.audit(&identity, "proxy")).await.map(|()| Some(identity)),
@@ -123,7 +124,8 @@ impl Login {
 
     /// Writes the audit record of a login. Nobody gets in without one.
     pub(super) async fn audit(&self, identity: &Identity, method: &str) -> Result<(), Denied> {
-        let (person, origin) = (&identity.principal.actor.id, &identity.principal.origin);
+        let person = &identity.principal.actor.id;
+        let origin = &identity.principal.origin;
         if let Err(error) = self.client.operator_for(identity.clone()).record_login(method).await {
             tracing::error!(
                 person,
@@ -175,8 +177,11 @@ pub(super) fn destination(base_path: &str, to: Option<&str>) -> String {
     // Prevent open redirects: a browser treats `//example.org` as a URL on another host. It also reads a backslash as
     // a slash, and ignores tabs.
     let is_unsafe = |character: char| character == '\\' || character.is_control();
-    let to = to.filter(|to| to.starts_with('/') && !to.starts_with("//") && !to.contains(is_unsafe));
-    to.map_or_else(|| format!("{base_path}/"), str::to_owned)
+    let is_local = |path: &str| path.starts_with('/') && !path.starts_with("//");
+    match to {
+        Some(path) if is_local(path) && !path.contains(is_unsafe) => path.to_owned(),
+        _ => format!("{base_path}/"),
+    }
 }
 
 async fn login_form(State(login): State<Arc<Login>>, request: Parts) -> Response {
@@ -205,7 +210,8 @@ async fn log_out(State(login): State<Arc<Login>>, request: Parts) -> Response {
     let base = base_path(&request);
     let ended = cookies::session(&request.headers).and_then(|session| login.sessions.end(session));
     let response = match (login.proxy_for(&request), ended.and_then(Credential::logout_url)) {
-        // `form-action 'self'` would block a redirect that leads to another origin.
+        // The proxy's logout URL may be on another origin. The content security policy (`form-action 'self'`) would
+        // block a redirect from this form to it.
         (Some(ProxyLogin { logout_url: Some(url), .. }), _) => pages::forward(&base, "Logging out", url),
         (Some(_), _) => pages::still_logged_in(&base).into_response(),
         (None, Some(url)) => pages::logged_out(&base, &url).into_response(),

@@ -1,4 +1,7 @@
 //! Maps the claims of an OpenID provider, or the headers of a proxy, to an identity. Anything doubtful is refused.
+//!
+//! An *attribute* is a claim or a header. The configuration names the attributes that hold a user's ID and groups, and
+//! lists the groups of each role.
 
 use super::people::{access, not_null};
 use saga_core::operator::{Identity, Principal, Role};
@@ -139,10 +142,8 @@ impl Mapping {
         if self.id != "sub" {
             require_trust(user, &self.id)?;
         }
-        let name = self.name.as_ref().filter(|name| user.trust(name) != Trust::Unverified);
-        let name = name.map(|name| text(user, name)).transpose()?.flatten().unwrap_or_else(|| id.clone());
-        let granted = |name: &str| require_trust(user, name).and_then(|()| user.all(name));
-        let groups = granted(&self.groups)?;
+        let name = self.display_name(user)?.unwrap_or_else(|| id.clone());
+        let groups = trusted_values(user, &self.groups)?;
         let is_member = |wanted: &[String]| wanted.iter().any(|group| groups.contains(group));
         let Some((role, _)) = self.roles.highest_first().into_iter().find(|(_, wanted)| is_member(wanted)) else {
             let cause = if groups.is_empty() { "is missing or empty" } else { "has no group with a role" };
@@ -152,26 +153,53 @@ impl Mapping {
                 user.advice(&self.groups)
             ));
         };
-        let allowed = |limit: &Option<Limit>, what: &str| {
-            let Some(limit) = limit.as_ref().filter(|limit| !is_member(&limit.unlimited)) else { return Ok(None) };
-            let values = granted(&limit.from)?;
-            // An empty name would grant access to the runs without a tenant.
-            let names =
-                values.iter().filter_map(|value| value.strip_prefix(&limit.prefix)).filter(|name| !name.is_empty());
-            let names: Vec<String> = names.map(str::to_owned).collect();
-            if names.is_empty() {
-                return Err(format!(
-                    "The account {name} has access to no {what}: its {noun} \u{201c}{}\u{201d} names none.{}",
-                    limit.from,
-                    user.advice(&limit.from)
-                ));
-            }
-            Ok(Some(names))
+        let allowed = |limit: &Option<Limit>, what: &str| match limit {
+            Some(limit) if !is_member(&limit.unlimited) => limit.allowed_names(user, &name, what).map(Some),
+            _ => Ok(None),
         };
         let access = access(allowed(&self.tenants, "tenant")?, allowed(&self.owners, "owner")?);
         let actor = Actor { id, name, kind: ActorKind::Person };
         Ok(Identity::new(Principal { actor, role, payloads: is_member(&self.payloads), origin }, access))
     }
+
+    /// Returns the user's name, unless it is not mapped, missing, or marked as unverified.
+    fn display_name<A: Attributes>(&self, user: &A) -> Result<Option<String>, String> {
+        match &self.name {
+            Some(attribute) if user.trust(attribute) != Trust::Unverified => text(user, attribute),
+            _ => Ok(None),
+        }
+    }
+}
+
+impl Limit {
+    /// Returns the tenants or owners that the user may access, or a refusal if there are none. `account` and `what`
+    /// ("tenant" or "owner") appear in the refusal.
+    fn allowed_names<A: Attributes>(&self, user: &A, account: &str, what: &str) -> Result<Vec<String>, String> {
+        let mut names = Vec::new();
+        for value in trusted_values(user, &self.from)? {
+            // An empty name would grant access to the runs without a tenant.
+            if let Some(name) = value.strip_prefix(&self.prefix)
+                && !name.is_empty()
+            {
+                names.push(name.to_owned());
+            }
+        }
+        if names.is_empty() {
+            return Err(format!(
+                "The account {account} has access to no {what}: its {} \u{201c}{}\u{201d} names none.{}",
+                A::NOUN,
+                self.from,
+                user.advice(&self.from)
+            ));
+        }
+        Ok(names)
+    }
+}
+
+/// Returns the values of an attribute that grants a role or access. Refuses values that may not belong to the user.
+fn trusted_values<A: Attributes>(user: &A, name: &str) -> Result<Vec<String>, String> {
+    require_trust(user, name)?;
+    user.all(name)
 }
 
 fn require_trust<A: Attributes>(user: &A, name: &str) -> Result<(), String> {

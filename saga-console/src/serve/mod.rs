@@ -127,13 +127,16 @@ impl ConsoleServer {
         let oidc_url = self.oidc.as_ref().map(|oidc| format!("{}{}", oidc.console_url, oidc::START_PATH));
         #[cfg(not(feature = "oidc-no-provider"))]
         let oidc_url: Option<String> = None;
-        let is_open = is_open || !proxies.is_empty() || oidc_url.as_ref().is_some_and(|url| url.starts_with("https:"));
+        let is_behind_proxy = !proxies.is_empty();
+        let has_https_url = oidc_url.as_ref().is_some_and(|url| url.starts_with("https:"));
+        let is_open = is_open || is_behind_proxy || has_https_url;
         let has_sso = oidc_url.is_some() || proxy_login.is_some();
         let methods = Methods { has_tokens: !has_sso || !people.is_unused(), oidc_url };
         // With single sign-on, the console does not know everybody who can log in.
-        let known = (!has_sso).then(|| people.clone());
+        let all_people = if has_sso { None } else { Some(people.clone()) };
         let colleagues = move |access: &Access| {
-            known.as_ref().and_then(PeopleFile::current).map(|people| people.colleagues(access)).unwrap_or_default()
+            let current_people = all_people.as_ref().and_then(PeopleFile::current);
+            current_people.map(|people| people.colleagues(access)).unwrap_or_default()
         };
         let console = Console::with_identity(client.clone(), login::identity).with_login(Arc::new(colleagues));
         let login =
@@ -148,7 +151,9 @@ impl ConsoleServer {
 
 /// Redirects unauthenticated page loads to the login page. After logging in, the user returns to the requested URL.
 async fn redirect_to_login(request: Request, next: Next) -> Response {
-    let is_page = *request.method() == Method::GET && !request.headers().contains_key("x-by-itself");
+    // `console.js` marks its background polls with this header.
+    let is_poll = request.headers().contains_key("x-by-itself");
+    let is_page = *request.method() == Method::GET && !is_poll;
     let is_cross_site =
         request.headers().get("sec-fetch-site").is_some_and(|site| site == "cross-site" || site == "same-site");
     let (parts, body) = request.into_parts();

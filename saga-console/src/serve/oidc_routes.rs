@@ -46,8 +46,11 @@ fn query(request: &Parts) -> Fields {
 impl Flow {
     /// Returns the `Set-Cookie` value for an attempt. It is `Lax`, because the provider's redirect is cross-site.
     fn cookie(&self, attempt: &Attempt, lifetime: Duration) -> String {
-        let (name, value, seconds) = (cookie_name(&attempt.state), &attempt.cookie, lifetime.as_secs());
-        let (path, secure) = (self.oidc.redirect_url.url().path(), if self.login.is_open { "; Secure" } else { "" });
+        let name = cookie_name(&attempt.state);
+        let value = &attempt.cookie;
+        let path = self.oidc.redirect_url.url().path();
+        let seconds = lifetime.as_secs();
+        let secure = if self.login.is_open { "; Secure" } else { "" };
         format!("{name}={value}; Path={path}; HttpOnly; SameSite=Lax; Max-Age={seconds}{secure}")
     }
 
@@ -59,9 +62,11 @@ impl Flow {
         Denied { status: StatusCode::BAD_GATEWAY, message: message.to_owned() }
     }
 
+    /// Handles the provider's answer: redeems the code, audits the login, and opens a session.
     async fn finish(&self, request: &Parts, query: &Fields, attempt: &Attempt) -> Response {
         let fail = |denied: Denied| self.login.login_page(request, Some(&attempt.to), Some(&denied));
-        let Some(code) = query.get("code").filter(|_| !query.has("error")) else {
+        let code = if query.has("error") { None } else { query.get("code") };
+        let Some(code) = code else {
             let error = query.get("error").unwrap_or("no code");
             let reason = format!("the provider answered: {error} {}", query.text("error_description"));
             let failure = self.provider_failure(request, reason.trim_end());
@@ -83,8 +88,8 @@ impl Flow {
             return fail(denied);
         }
         let credential = Credential::Provider { identity: Box::new(identity), logout_url: user.logout_url };
-        // After a redirect, the browser would still treat the navigation as cross-site, and withhold the session
-        // cookie.
+        // This request came from the provider's site. After a redirect, the browser would still treat the navigation as
+        // cross-site, and withhold the `SameSite=Strict` session cookie. A page that forwards starts a new navigation.
         let page = pages::forward(&base_path(request), "Logged in", &attempt.to);
         cookies::set(page, &self.login.open_session(request, credential, self.oidc.session_lifetime))
     }

@@ -86,8 +86,14 @@ pub(super) fn not_null<'de, D: Deserializer<'de>, T: Deserialize<'de>>(json: D) 
 
 /// Returns the access with these limits. `None` means no limit.
 pub(super) fn access(tenants: Option<Vec<String>>, owners: Option<Vec<String>>) -> Access {
-    let access = tenants.into_iter().fold(Access::all(), Access::with_tenants);
-    owners.into_iter().fold(access, Access::with_owners)
+    let mut access = Access::all();
+    if let Some(tenants) = tenants {
+        access = access.with_tenants(tenants);
+    }
+    if let Some(owners) = owners {
+        access = access.with_owners(owners);
+    }
+    access
 }
 
 impl From<EntryJson> for Entry {
@@ -153,10 +159,10 @@ impl Users {
     }
 
     fn validate(entries: Vec<Entry>) -> Result<Users, ParseUsersError> {
-        let (mut ids, mut tokens) = (BTreeSet::new(), BTreeSet::new());
+        let mut ids = BTreeSet::new();
+        let mut tokens = BTreeSet::new();
         for Entry { person, .. } in &entries {
-            if person.token.len() != 64 || !person.token.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'))
-            {
+            if !is_digest(&person.token) {
                 return Err(ParseUsersError::NoDigest(person.id.clone()));
             }
             if !ids.insert(&person.id) || !tokens.insert(&person.token) {
@@ -252,6 +258,11 @@ pub fn fresh_token() -> (String, String) {
     let token = format!("{}{}", Uuid::new_v4().simple(), Uuid::new_v4().simple());
     let digest = digest(&token);
     (token, digest)
+}
+
+/// Returns whether `text` is a SHA-256 digest in lower-case hexadecimal.
+fn is_digest(text: &str) -> bool {
+    text.len() == 64 && text.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'))
 }
 
 pub(super) fn digest(text: &str) -> String {

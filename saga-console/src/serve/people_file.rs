@@ -1,4 +1,4 @@
-//! A list of people that follows its file.
+//! The list of people who can log in, reloaded whenever its file changes.
 
 use super::people::Users;
 use saga_core::operator::Identity;

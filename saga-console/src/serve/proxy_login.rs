@@ -100,7 +100,8 @@ impl ProxyLogin {
             return Err(format!("The header \u{201c}{}\u{201d} did not come from a trusted proxy.", self.mapping.id));
         }
         let headers = Headers { headers: &request.headers, separator: self.separator };
-        // A proxy that appends to the client's header would produce a list.
+        // A misconfigured proxy may append to a header that the client has sent, instead of replacing it. The ID is
+        // then a list, such as `admin, anna`, in which the client has chosen the first item.
         if headers.one(&self.mapping.id)?.is_some_and(|id| id.contains(',')) {
             return Err(format!("The header \u{201c}{}\u{201d} must have one ID, without a comma.", self.mapping.id));
         }
@@ -148,7 +149,7 @@ impl Attributes for Headers<'_> {
     fn one(&self, name: &str) -> Result<Option<String>, String> {
         let mut values = self.headers.get_all(name).iter();
         let Some(value) = values.next() else { return Ok(None) };
-        // One of the two may come from the client.
+        // If the header occurs twice, the proxy may have passed on one that the client has forged.
         if values.next().is_some() {
             return Err(format!("The header \u{201c}{name}\u{201d} must occur only once."));
         }

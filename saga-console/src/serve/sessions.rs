@@ -95,6 +95,7 @@ impl Sessions {
         self.state().sessions.remove(&digest(cookie)).map(|session| session.credential)
     }
 
+    /// Returns whether the rate limit allows a login with this token. See [`MAX_FAILURES`].
     pub(super) fn may_try(&self, token: &str) -> bool {
         let state = self.state();
         let failures = state.failures.get(&prefix(token)).into_iter().flatten();

@@ -39,7 +39,8 @@ impl Attempts {
     }
 
     pub(in crate::serve) fn start(&self, to: String) -> Attempt {
-        let (random, now) = (Uuid::new_v4().simple(), self.epoch.elapsed().as_secs());
+        let random = Uuid::new_v4().simple();
+        let now = self.epoch.elapsed().as_secs();
         self.attempt(format!("{random}.{now}.{}", URL_SAFE_NO_PAD.encode(&to)), to)
     }
 
@@ -49,7 +50,11 @@ impl Attempts {
         let mut parts = cookie.split('.').skip(1);
         let started = Duration::from_secs(parts.next()?.parse().ok()?);
         let to = String::from_utf8(URL_SAFE_NO_PAD.decode(parts.next()?).ok()?).ok()?;
-        (self.epoch.elapsed().saturating_sub(started) < TIME_LIMIT).then(|| self.attempt(cookie.to_owned(), to))
+        let age = self.epoch.elapsed().saturating_sub(started);
+        if age >= TIME_LIMIT {
+            return None;
+        }
+        Some(self.attempt(cookie.to_owned(), to))
     }
 
     fn attempt(&self, cookie: String, to: String) -> Attempt {

@@ -36,7 +36,7 @@ fn find<'a>(object: &'a Map<String, Value>, path: &str) -> Option<&'a Value> {
 fn text(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.clone()),
-        // Larger numbers have lost digits, so that two IDs could become equal.
+        // An integer beyond 64 bits is parsed as a float and loses digits, so two such IDs could become equal.
         Value::Number(number) if !number.is_f64() => Some(number.to_string()),
         _ => None,
     }
@@ -51,6 +51,14 @@ fn is_true(flag: &Value) -> bool {
     *flag == true || text(flag).is_some_and(|text| text == "1" || text.eq_ignore_ascii_case("true"))
 }
 
+/// Returns the boolean claim `flag` of one source, provided that the claim `claim` of that source contains `value`.
+fn flag_for_value(source: &Map<String, Value>, claim: &str, flag: &str, value: &str) -> Option<bool> {
+    let claimed_values = items(find(source, claim)?);
+    let flag = find(source, flag)?;
+    let has_value = claimed_values.iter().filter_map(text).any(|claimed| claimed.eq_ignore_ascii_case(value));
+    if has_value { Some(is_true(flag)) } else { None }
+}
+
 impl Claims<'_> {
     fn get(&self, path: &str) -> Option<&Value> {
         self.sources.iter().find_map(|claims| find(claims, path))
@@ -58,19 +66,17 @@ impl Claims<'_> {
 
     /// Returns whether a value of the claim `name` is verified, or `None` if the provider does not say.
     ///
-    /// A flag applies to the value next to it, under whichever name that value appears: a user name is often a copy of
-    /// the address, and the two sources can have different addresses.
+    /// A flag such as `email_verified` applies to the value of `email` in the same source, and to each copy of that
+    /// value. For example, `preferred_username` is often a copy of the address. The ID token and the userinfo endpoint
+    /// can have different addresses, so the flag of one source says nothing about the other's address.
     fn is_verified(&self, name: &str, value: &str) -> Option<bool> {
-        let own_flag = format!("{name}_verified");
-        let pairs = VERIFIED_BY.into_iter().chain([(name, own_flag.as_str())]);
-        let flags = pairs.flat_map(|(claim, flag)| {
-            self.sources.iter().filter_map(move |source| {
-                let mut values = items(find(source, claim)?).iter().filter_map(text);
-                find(source, flag).filter(|_| values.any(|known| known.eq_ignore_ascii_case(value))).map(is_true)
-            })
-        });
+        let flag_of_name = format!("{name}_verified");
+        let mut flags = Vec::new();
+        for (claim, flag) in VERIFIED_BY.into_iter().chain([(name, flag_of_name.as_str())]) {
+            flags.extend(self.sources.iter().filter_map(|source| flag_for_value(source, claim, flag, value)));
+        }
         // If the flags disagree, `false` wins.
-        flags.min()
+        flags.into_iter().min()
     }
 }
 
@@ -104,14 +110,16 @@ impl Attributes for Claims<'_> {
             None if needs_proof => Trust::Unknown,
             _ => Trust::Trusted,
         });
+        // The least trusted value counts.
         trust.max().unwrap_or(Trust::Trusted)
     }
 
     fn advice(&self, name: &str) -> &'static str {
         let is_elsewhere = self.get("_claim_names").is_some_and(|names| names.get(name).is_some());
+        let are_groups_omitted = name == "groups" && self.get("hasgroups").is_some_and(is_true);
         if self.get(name).is_some() {
             ""
-        } else if is_elsewhere || name == "groups" && self.get("hasgroups").is_some_and(is_true) {
+        } else if is_elsewhere || are_groups_omitted {
             " The provider left it out, as Entra ID does for an account with too many groups. Your administrator can \
              assign app roles, and map the claim \u{201c}roles\u{201d} instead."
         } else if name.starts_with("realm_access.") || name.starts_with("resource_access.") {

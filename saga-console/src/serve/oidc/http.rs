@@ -48,11 +48,18 @@ pub(super) struct Http {
 impl Http {
     /// Returns a client that tunnels HTTPS through a proxy, or `None` if `url` is not that of an HTTP proxy.
     pub(super) fn with_proxy(url: &str) -> Option<Http> {
-        Url::parse(url).ok().filter(|url| url.scheme() == "http" && url.path() == "/" && url.query().is_none())?;
+        let parsed = Url::parse(url).ok()?;
+        let has_path_or_query = parsed.path() != "/" || parsed.query().is_some();
+        if parsed.scheme() != "http" || has_path_or_query {
+            return None;
+        }
         // The matcher decodes the credentials. It has no exceptions, so any HTTPS URL selects the proxy.
         let proxy = Matcher::builder().https(url).build().intercept(&Uri::from_static("https://provider.invalid"))?;
-        let tunnel = Tunnel::new(proxy.uri().clone(), HttpConnector::new());
-        Some(Http { proxy: Some(proxy.basic_auth().cloned().into_iter().fold(tunnel, Tunnel::with_auth)) })
+        let mut tunnel = Tunnel::new(proxy.uri().clone(), HttpConnector::new());
+        if let Some(credentials) = proxy.basic_auth() {
+            tunnel = tunnel.with_auth(credentials.clone());
+        }
+        Some(Http { proxy: Some(tunnel) })
     }
 }
 
@@ -108,7 +115,8 @@ async fn send(
     }
     // Some firewalls reject a request without this header.
     request.headers_mut().insert("user-agent", "saga-console".parse()?);
-    let (client, request) = (Client::builder(TokioExecutor::new()), request.map(Full::<Bytes>::from));
+    let client = Client::builder(TokioExecutor::new());
+    let request = request.map(Full::<Bytes>::from);
     let response = if url.scheme() == "https" {
         let provider = saga_tls::provider()?;
         // Loading the system's certificates reads many files.

@@ -253,7 +253,8 @@ impl Oidc {
 
     /// Returns the provider's page at which the user logs in.
     pub(super) async fn authorization_url(&self, attempt: &Attempt) -> Result<Url, String> {
-        let (state, nonce) = (CsrfToken::new(attempt.state.clone()), Nonce::new(attempt.nonce.clone()));
+        let state = CsrfToken::new(attempt.state.clone());
+        let nonce = Nonce::new(attempt.nonce.clone());
         let challenge = PkceCodeChallenge::from_code_verifier_sha256(&PkceCodeVerifier::new(attempt.verifier.clone()));
         let client = self.client(self.metadata().await?);
         let request = client.authorize_url(CoreAuthenticationFlow::AuthorizationCode, || state, || nonce);
@@ -288,7 +289,9 @@ impl Oidc {
             metadata.additional_metadata().end_session_endpoint.clone().filter(|url| is_protected(url.url()));
         let client = self.client(metadata.set_jwks(keys));
         let token = payload(&id_token.to_string()).ok_or("the ID token's payload is not a JSON object")?;
-        // `azp` names the client that the token was issued to. Zitadel adds its whole project to every audience.
+        // A token can have other audiences besides this client: Zitadel, for example, adds its whole project. They are
+        // accepted if `azp` names this client as the one that the token was issued to. Without `azp`, each of them
+        // must be in `trusted_audiences`.
         let is_issued_to_us = token.get("azp").map(|party| party == self.client_id.as_str());
         let verifier = client.id_token_verifier().set_other_audience_verifier_fn(|audience| {
             is_issued_to_us.unwrap_or_else(|| self.trusted_audiences.contains(audience))
@@ -311,7 +314,7 @@ impl Oidc {
         let logout = logout_url.map(|url| LogoutRequest::from(url).set_client_id(self.client_id.clone()));
         let mut logout = logout.map(|logout| logout.set_id_token_hint(id_token).http_get_url());
         // Cognito's endpoint is not the standard one, and fails without this parameter.
-        if let Some(url) = logout.as_mut().filter(|_| is_cognito) {
+        if is_cognito && let Some(url) = &mut logout {
             url.query_pairs_mut().append_pair("logout_uri", &format!("{}/login", self.console_url));
         }
         Ok(Authenticated {
