@@ -75,8 +75,9 @@ pub(crate) async fn submit(
     form: &Fields,
 ) -> PageResult<Result<ActionOutcome, FormError>> {
     // A forbidden action needs no confirmation: it is refused and audited at once.
-    if let Some(confirmation) =
-        confirmation.filter(|confirmation| context.forbidden(action).is_none() && !is_confirmed(form, confirmation))
+    if let Some(confirmation) = confirmation
+        && context.forbidden(action).is_none()
+        && !is_confirmed(form, confirmation)
     {
         return Ok(Err(FormError::unconfirmed(confirmation, form.clone())));
     }
@@ -114,7 +115,10 @@ pub(crate) fn paginate<T>(context: &RequestContext, rows: &mut Vec<T>, cursor: i
     rows.truncate(PAGE_SIZE as usize);
     let page = context.query.number("page").unwrap_or(1).max(1);
     let page_query = |page: u64, after: Option<&str>| {
-        let fields = context.query.first_page().with("page", (page > 1).then(|| page.to_string()).as_deref());
+        let mut fields = context.query.first_page();
+        if page > 1 {
+            fields = fields.with("page", Some(&page.to_string()));
+        }
         fields.with("after", after).query_string()
     };
     let last = rows.last().map(cursor);
@@ -128,6 +132,11 @@ pub(crate) fn paginate<T>(context: &RequestContext, rows: &mut Vec<T>, cursor: i
             }
         }
     }
+}
+
+/// Returns the value of `aria-current` for a link. Only the current link has the attribute.
+pub(crate) fn aria_current(is_current: bool) -> Option<&'static str> {
+    if is_current { Some("true") } else { None }
 }
 
 /// Wraps a filter form in a section that `console.js` collapses on a phone, unless a field is set.
@@ -166,8 +175,10 @@ pub(crate) fn form_key() -> Markup {
     html! { input type="hidden" name="once" value=(Uuid::new_v4()); }
 }
 
-/// Renders the token of the plan that a form shows. Get the token before reading what the page shows, so that a change
-/// in between makes the form stale.
+/// Renders the token of the plan that a form shows. [`submit`] refuses the form if the plan has changed since.
+///
+/// Get the token before loading the data that the page shows. If the run changes between the two reads, the token is
+/// then the older of the two, and the form is refused. In the opposite order, the user would confirm an unseen plan.
 pub(crate) fn plan_field(token: &str) -> Markup {
     html! { input type="hidden" name="plan" value=(token); }
 }

@@ -36,12 +36,17 @@ pub(crate) fn worker_label(id: &str) -> Markup {
 
 /// Formats the sum of the counts of the states that are selected. A large count of ended runs is a lower bound.
 pub(crate) fn run_count(counts: &[(ListedState, u64)], is_selected: impl Fn(ListedState) -> bool) -> String {
-    let (mut sum, mut mark) = (0, "");
+    let mut sum = 0;
+    let mut suffix = "";
     for &(state, count) in counts.iter().filter(|(state, _)| is_selected(*state)) {
-        let is_bounded = state.is_terminal() && count > MAX_SHOWN_COUNT;
-        (sum, mark) = if is_bounded { (sum + MAX_SHOWN_COUNT, "+") } else { (sum + count, mark) };
+        if state.is_terminal() && count > MAX_SHOWN_COUNT {
+            sum += MAX_SHOWN_COUNT;
+            suffix = "+";
+        } else {
+            sum += count;
+        }
     }
-    format!("{sum}{mark}")
+    format!("{sum}{suffix}")
 }
 
 /// Formats a count as "once" or "N times".
@@ -57,7 +62,8 @@ pub(crate) fn plain(name: &str) -> String {
 /// Renders one of the library's messages, with the names between backticks as code.
 pub(crate) fn message(text: impl std::fmt::Display) -> Markup {
     let text = text.to_string();
-    // An unpaired backtick belongs to a name, so the pairs are unknown.
+    // With an odd number of backticks, one of them is part of a name, and it is unknown which ones form pairs. The
+    // message is then shown as plain text.
     let parts = if text.matches('`').count().is_multiple_of(2) { text.split('`').collect() } else { vec![&*text] };
     html! { @for pair in parts.chunks(2) { (pair[0]) @if let Some(name) = pair.get(1) { code { (name) } } } }
 }

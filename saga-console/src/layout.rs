@@ -43,19 +43,23 @@ const SHORTCUTS: [(&str, &str); 7] = [
 /// Renders a full page, with the header and the navigation.
 pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> Markup {
     let principal = context.operator.principal();
-    // The paths of earlier releases belong to the same sections.
+    // `/questions` and `/record` are the paths that earlier releases had for `/reviews` and `/audit`.
     let is_review = context.path.contains("/reviews") || context.path.contains("/questions");
-    let is_home = &*context.path == "/" && context.query.filled().next().is_none();
+    // The root path shows the overview, or the list of reviews if it has a query.
+    let is_root = &*context.path == "/";
+    let is_home = is_root && context.query.filled().next().is_none();
+    let is_review_list_at_root = is_root && !is_home;
     // A console that is mounted with `nest` is not served with a trailing slash.
     let home = if context.base_path.is_empty() { "/" } else { &context.base_path };
     let is_current = |path: &str| match path {
-        "/reviews" => &*context.path == "/" && !is_home || is_review,
+        "/reviews" => is_review_list_at_root || is_review,
         "/audit" if &*context.path == "/record" => true,
         "/runs" if matches!(&*context.path, "/amounts" | "/failures") => true,
         "/runs" => context.path.starts_with("/runs") && !is_review,
         path => context.path.starts_with(path),
     };
-    let text = context.query.get("text").filter(|_| matches!(&*context.path, "/runs" | "/search"));
+    let is_search = matches!(&*context.path, "/runs" | "/search");
+    let search_text = if is_search { context.query.get("text") } else { None };
     let body = html! {
         header.top {
             a.skip href="#main" { "Skip to the content" }
@@ -67,7 +71,7 @@ pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> M
                 }
             }
             form.search role="search" action=(context.url("/search")) {
-                input #search type="search" name="text" value=[text] placeholder="Find runs"
+                input #search type="search" name="text" value=[search_text] placeholder="Find runs"
                     aria-label="Find runs by label, ID, key, reference or error" title="Press / to search, and ? for all shortcuts";
             }
             div.who {

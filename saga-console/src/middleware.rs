@@ -18,10 +18,10 @@ pub(crate) async fn authenticate(State(state): State<ConsoleState>, request: Req
     let (mut parts, body) = request.into_parts();
     let base_path = base_path(&parts);
     let Some(identity) = (state.authenticate)(&parts) else {
-        let login = matches!(state.logout, Some(Logout::BuiltIn)).then(|| format!("{base_path}/login"));
+        let has_login_page = matches!(state.logout, Some(Logout::BuiltIn));
         let content = html! {
             p { "You are not logged in, so nothing was done." }
-            @if let Some(login) = login { p { a href=(login) target="_blank" { "Log in" } " in another tab, then reload this page: your browser will resubmit the form." } }
+            @if has_login_page { p { a href={ (base_path) "/login" } target="_blank" { "Log in" } " in another tab, then reload this page: your browser will resubmit the form." } }
         };
         return (StatusCode::UNAUTHORIZED, layout::bare(&base_path, "Not logged in", &content)).into_response();
     };
@@ -62,8 +62,14 @@ pub(crate) async fn not_found(context: RequestContext, method: Method, uri: Uri)
     let path = context.url(uri.path().trim_end_matches('/'));
     // A browser reads `//host` and `/\host` as URLs on another host.
     let is_local = path.starts_with('/') && !path.starts_with("//") && !path.contains('\\');
-    if uri.path().ends_with('/') && uri.path() != "/" && is_local && matches!(method, Method::GET | Method::HEAD) {
-        return Ok(Redirect::temporary(&uri.query().map_or_else(|| path.clone(), |query| format!("{path}?{query}"))));
+    let has_trailing_slash = uri.path().ends_with('/') && uri.path() != "/";
+    let is_page_load = matches!(method, Method::GET | Method::HEAD);
+    if is_page_load && has_trailing_slash && is_local {
+        let target = match uri.query() {
+            Some(query) => format!("{path}?{query}"),
+            None => path,
+        };
+        return Ok(Redirect::temporary(&target));
     }
     Err(PageError::new(StatusCode::NOT_FOUND, "There is no such page."))
 }

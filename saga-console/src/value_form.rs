@@ -38,8 +38,10 @@ pub(crate) fn read(
     submitted: &Fields,
 ) -> PageResult<Result<OperatorAction, FormError>> {
     let edited = rows::edit(submitted)?;
-    let Some(form) = form.filter(|_| context.forbidden(&action(String::new())).is_none()) else {
-        return Ok(Ok(action(String::new())));
+    let empty_action = || action(String::new());
+    let form = match form {
+        Some(form) if context.forbidden(&empty_action()).is_none() => form,
+        _ => return Ok(Ok(empty_action())),
     };
     if let Some(edited) = edited {
         return Ok(Err(FormError::unfinished(edited)));

@@ -45,16 +45,18 @@ pub(crate) async fn totals(
     run_query: &RunQuery,
     counts: &[(ListedState, u64)],
 ) -> PageResult<Markup> {
-    let is_included = |state: &ListedState| {
-        let has_amounts = if let ListedState::Stored(state) = state { can_have_amounts(*state) } else { true };
-        has_amounts
-            && match context.query.get("state") {
-                None => !state.is_terminal(),
-                Some(_) => context.query.all("state").any(|name| name == state.name() || name == filter::ALL_STATES),
-            }
+    let may_have_amounts = |state: &ListedState| match state {
+        ListedState::Stored(state) => can_have_amounts(*state),
+        _ => true,
     };
-    let runs: u64 = counts.iter().filter(|(state, _)| is_included(state)).map(|(_, count)| count).sum();
-    // A total by failure reads the journals of all failing runs, however few of them match.
+    let is_selected = |state: &ListedState| match context.query.get("state") {
+        None => !state.is_terminal(),
+        Some(_) => context.query.all("state").any(|name| name == state.name() || name == filter::ALL_STATES),
+    };
+    let runs: u64 =
+        counts.iter().filter(|(state, _)| may_have_amounts(state) && is_selected(state)).map(|(_, count)| count).sum();
+    // If the totals are expensive, link to them instead. With a filter on failures, they read the journals of all
+    // failing runs, however few of them match.
     if runs > MAX_JOURNALS || run_query.is_about_failures() {
         let page = context.url(format_args!("/amounts{}", context.query.first_page().query_string()));
         let has_amounts = !context.operator.sagas_with_amounts().await?.is_empty();
@@ -67,7 +69,8 @@ pub(crate) async fn totals(
 }
 
 pub(crate) async fn show(context: RequestContext) -> PageResult {
-    let (query, now) = (&context.query, context.operator.client().now().await?);
+    let query = &context.query;
+    let now = context.operator.client().now().await?;
     let mut parser = Query::new(query);
     let run_query = filter::runs(&mut parser, now);
     let mut run_query = match parser.finish(run_query) {

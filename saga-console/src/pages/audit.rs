@@ -69,7 +69,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
     let now = context.operator.client().now().await?;
     let has_older = entries.len() > components::PAGE_SIZE as usize;
     entries.truncate(components::PAGE_SIZE as usize);
-    let older = entries.last().map(|last| last.recorded.number).filter(|_| has_older);
+    let older = if has_older { entries.last().map(|last| last.recorded.number) } else { None };
     let mut records = Vec::from_iter(entries.into_iter().map(|entry| entry.recorded));
     context.operator.mark_failed_actions(&mut records).await?;
     let url = context.url("/audit");

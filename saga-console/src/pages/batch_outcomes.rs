@@ -25,7 +25,8 @@ pub(super) fn summary(
     };
     let states = Vec::from_iter(ItemOutcome::count_states(outcomes).into_iter().map(describe));
     let count = |is_counted: &dyn Fn(&ItemOutcome) -> bool| outcomes.iter().filter(|item| is_counted(item)).count();
-    let (restarted, proposed) = (count(&|item| item.restart.is_some()), count(&ItemOutcome::awaits_approval));
+    let restarted = count(&|item| item.restart.is_some());
+    let proposed = count(&ItemOutcome::awaits_approval);
     let failed = BatchOperation::of(batch).map_or(0, |operation| count(&|item| item.awaits_restart(&operation)));
     let annotated = count(&|item| item.annotated);
     let next = |action: &str| context.url(format_args!("/batches/new?batch={}&do={action}", batch.frozen.batch));
@@ -63,9 +64,9 @@ pub(super) async fn table(context: &RequestContext, batch: &BatchRow, outcomes: 
     Ok(html! {
         h2 { "Runs" }
         nav.counts aria-label="States" {
-            a href=(url) aria-current=[state.is_none().then_some("true")] { "all " b { (outcomes.len()) } }
+            a href=(url) aria-current=[components::aria_current(state.is_none())] { "all " b { (outcomes.len()) } }
             @for (other, count) in ItemOutcome::count_states(outcomes) {
-                a href={ (url) "?state=" (other.name()) } aria-current=[(state == Some(other)).then_some("true")] { (display::state(other)) " " b { (count) } }
+                a href={ (url) "?state=" (other.name()) } aria-current=[components::aria_current(state == Some(other))] { (display::state(other)) " " b { (count) } }
             }
         }
         table.lines {

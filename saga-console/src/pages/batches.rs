@@ -34,7 +34,8 @@ const EXAMPLES: usize = 3;
 const MAX_POLLED_FAST: usize = 2_000;
 
 pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
-    let (operator, pagination) = (&context.operator, pagination_only(&context.query, |batch| batch.parse().ok())?);
+    let operator = &context.operator;
+    let pagination = pagination_only(&context.query, |batch| batch.parse().ok())?;
     let by_cursor = |batch, limit| operator.batches_after(batch, limit);
     let mut batches = pagination.fetch(by_cursor, |page| operator.batches(page)).await?;
     let page_links = components::paginate(&context, &mut batches, |batch| batch.frozen.batch.to_string());
@@ -185,8 +186,11 @@ fn action_form(query: &Fields) -> Markup {
 async fn preview_page(context: &RequestContext, form_error: Option<FormError>) -> PageResult {
     let query = &context.query.first_page();
     let now = context.operator.client().now().await?;
-    let filter =
-        ["do", "to", "chosen", "run", "batch"].iter().fold(query.clone(), |filter, name| filter.with(name, None));
+    // Without the batch's own parameters, the query is a filter of the run list.
+    let mut filter = query.clone();
+    for name in ["do", "to", "chosen", "run", "batch"] {
+        filter = filter.with(name, None);
+    }
     let list_url = context.url(format_args!("/runs{}", filter.query_string()));
     let (selection, chosen) = match parse_request(query, now) {
         Ok(parsed) => parsed,
@@ -233,7 +237,8 @@ async fn preview_section(
     now: Timestamp,
     form_error: Option<&FormError>,
 ) -> PageResult<((usize, usize), Markup)> {
-    let (name, user_id) = (action.name(), &context.operator.principal().actor.id);
+    let name = action.name();
+    let user_id = &context.operator.principal().actor.id;
     let forbidden = context.forbidden(&OperatorAction::StartBatch {
         operation: action.clone(),
         items: Vec::new(),
@@ -257,7 +262,8 @@ async fn preview_section(
             list
         }
     };
-    let (preview, count) = (&*list.preview, list.preview.items.len());
+    let preview = &*list.preview;
+    let count = list.preview.items.len();
     let ids = Vec::from_iter(preview.items.iter().take(MAX_SHOWN).map(|(run, _)| *run));
     let shown = context.operator.statuses_by_id(ids).await?;
     let (first, others) = shown.split_at(shown.len().min(SAMPLE));
@@ -357,6 +363,8 @@ pub(crate) async fn create(context: RequestContext, form: Fields) -> PageResult 
         let form_error = FormError::unconfirmed(&confirmation, form);
         return preview_page(&context, Some(form_error)).await;
     }
+    // Removing the preview claims it, so that two concurrent submissions cannot both start a batch. It is put back
+    // below if the submission fails.
     if !context.state.previews.remove(list.id) {
         let form_error = FormError::invalid("Nothing was done: this preview was already submitted.", form);
         return preview_page(&context, Some(form_error)).await;
@@ -380,7 +388,8 @@ fn spawn_batch(context: &RequestContext, batch: Uuid, rate: Option<u64>) {
     if !context.state.running.batches().insert(batch) {
         return;
     }
-    let (operator, running) = (context.operator.clone(), context.state.running.clone());
+    let operator = context.operator.clone();
+    let running = context.state.running.clone();
     let pause = Duration::from_micros(1_000_000 / rate.unwrap_or(10).clamp(1, 1_000));
     tokio::spawn(async move {
         if let Err(error) = operator.run_batch(batch, pause, |_| {}).await {
@@ -397,9 +406,11 @@ pub(crate) async fn show(context: RequestContext, BatchPath(batch): BatchPath) -
 async fn batch_page(context: &RequestContext, batch: Uuid, form_error: Option<FormError>) -> PageResult {
     let row = find(context, batch).await?;
     let now = context.operator.client().now().await?;
-    let (all, left) = (row.frozen.items.len(), row.left());
+    let all = row.frozen.items.len();
+    let left = row.left();
     let to = |path: &str| context.url(format_args!("/batches/{batch}/{path}"));
-    let (is_running, outcomes) = (is_running_here(context, &row), context.operator.batch_outcomes(&row).await?);
+    let is_running = is_running_here(context, &row);
+    let outcomes = context.operator.batch_outcomes(&row).await?;
     let content = html! {
         p.crumbs { a href=(context.url("/batches")) { "Batches" } }
         div.title { h1 { (title(&row)) } div #status data-live { (status_badge(context, &row, ItemOutcome::missing_restarts(&row, &outcomes))) } }

@@ -12,7 +12,8 @@ use saga_core::operator::{FailureCause, Right};
 use saga_core::store::{ReviewFilter, ReviewQuery};
 use saga_operator::text::{concern, status_first};
 
-/// Error codes are the user's text, so there can be as many causes as runs.
+/// The maximum number of causes to show. Applications choose their error codes freely, so there can be as many causes
+/// as runs.
 const MAX_ROWS: usize = 50;
 
 /// The decisions that a cause suggests, in order of preference, each with its batch action and label.
@@ -37,7 +38,8 @@ pub(crate) fn table(context: &RequestContext, causes: &[FailureCause], tenant: O
                 @if can_act { th { span.unseen { "Action" } } }
             } }
             tbody { @for cause in causes.iter().take(MAX_ROWS) { tr data-row {
-                @let (filter, message) = (filter(cause).with("tenant", tenant), status_first(&cause.message));
+                @let filter = filter(cause).with("tenant", tenant);
+                @let message = status_first(&cause.message);
                 @let runs = filter.with("state", Some(cause.state().name()));
                 @let url = |path: &str, filter: &Fields| context.url(format_args!("{path}{}", filter.query_string()));
                 // A user who is limited to owners can see runs whose reviews are not in that user's list.
@@ -74,7 +76,10 @@ pub(crate) async fn other_reviews(
     let mut links = Vec::new();
     for reason in [Reason::JournalBroken, Reason::DefinitionMissing, Reason::Discrepancy] {
         let filter = ReviewFilter { saga: saga.map(str::to_owned), reason: Some(reason), ..ReviewFilter::default() };
-        let query = tenant.into_iter().fold(filter.into(), ReviewQuery::tenant);
+        let mut query: ReviewQuery = filter.into();
+        if let Some(tenant) = tenant {
+            query = query.tenant(tenant);
+        }
         let count = reviews::count(context, query).await?;
         let list = Fields::default().with("saga", saga).with("tenant", tenant).with("reason", Some(reason.name()));
         if count != "0" {
@@ -91,7 +96,7 @@ fn filter(cause: &FailureCause) -> Fields {
         .with("step", cause.step.as_deref())
         .with("reason", cause.review.map(Reason::name))
         .with("code", cause.code.as_deref())
-        .with("no_code", cause.code.is_none().then_some("yes"))
+        .with("no_code", if cause.code.is_none() { Some("yes") } else { None })
 }
 
 fn title(cause: &FailureCause) -> String {
@@ -104,6 +109,7 @@ fn title(cause: &FailureCause) -> String {
     format!("{}: {problem}", cause.step.as_deref().unwrap_or("the run"))
 }
 
+/// Returns the batch action to preselect for a cause, if there is one, and the label of its button.
 fn suggestion(cause: &FailureCause) -> (Option<&'static str>, &'static str) {
     if let Some(text) = cause.review.and(cause.code.as_deref()).and_then(concern) {
         return (text.batch, "Decide");

@@ -16,7 +16,8 @@ pub(crate) struct Column {
 /// without scaling its text.
 pub(crate) fn stacked_bars(columns: &[Column], max_height: u64, description: &str) -> Markup {
     let sum = |column: &Column| column.parts.iter().map(|(_, count, _)| count).sum::<u64>();
-    let (max, base) = (columns.iter().map(sum).max().unwrap_or_default().max(1), TOP_MARGIN + max_height);
+    let max = columns.iter().map(sum).max().unwrap_or_default().max(1);
+    let base = TOP_MARGIN + max_height;
     // Positions are in tenths of a column: a bar takes eight, with one free on each side.
     let percent = |tenths: usize| format!("{:.2}%", tenths as f64 * 10.0 / columns.len() as f64);
     // The minimum height keeps one failure visible next to a thousand.

@@ -76,18 +76,20 @@ fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
     let approval = forms.plans.approval.as_ref();
     let refusal = approval.and_then(|plan| plan.refusal.as_ref());
     let needs_output = refusal == Some(&Refusal::OutputRequired);
+    // The approval form stays available if the approver only has to enter the result.
+    let blocking_refusal = if needs_output { None } else { refusal };
     // The approval and the withdrawal form both have a reason field. Tell them apart by the approval's `confirm` field.
-    let submitted = |is_approval: bool| {
-        let was_submitted = forms.submitted.has("proposed") && forms.submitted.has("confirm") == is_approval;
-        forms.submitted.get("why").filter(|_| was_submitted)
-    };
+    let submitted_reason = if forms.submitted.has("proposed") { forms.submitted.get("why") } else { None };
+    let was_approval = forms.submitted.has("confirm");
+    let approval_reason = if was_approval { submitted_reason } else { None };
+    let rejection_reason = if was_approval { None } else { submitted_reason };
     html! {
         div.proposal {
             p { b { (proposed.by) } " proposes: " b { (name) } ". " small { (description) } }
             (components::quote(&proposed.why))
             @if let Some(output) = &proposed.output { div.proposed-value { @if forms.asks_for_answer() { "The answer is " } @else { "The step returned " } (components::value(forms.context, output)) } }
             (forms.consequences(proposed.action))
-            @match refusal.filter(|_| !needs_output) {
+            @match blocking_refusal {
                 Some(refusal) => (approval_refusal(refusal)),
                 None => form method="post" action=(forms.url("approve")) {
                     (components::form_key())
@@ -101,7 +103,7 @@ fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
                             textarea.code name="output" rows="2" required spellcheck="false" autocomplete="off" placeholder=[forms.output.map(|output| &output.example)] {}
                         }
                     }
-                    (components::reason_field("What you verified", false, submitted(true)))
+                    (components::reason_field("What you verified", false, approval_reason))
                     (components::confirmation_field("agree"))
                     button.danger type="submit" { "Agree, and do it" }
                 }
@@ -110,7 +112,7 @@ fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
                 form method="post" action=(forms.url("withdraw")) {
                     (components::form_key())
                     input type="hidden" name="proposed" value=(proposed.at.0);
-                    @if !is_own { (components::reason_field("Reason for rejecting it", true, submitted(false))) }
+                    @if !is_own { (components::reason_field("Reason for rejecting it", true, rejection_reason)) }
                     button type="submit" { @if is_own { "Withdraw the proposal" } @else { "Reject the proposal" } }
                 }
             }
@@ -129,11 +131,13 @@ fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
     if let Some(reason) = &offer.refused {
         return components::disabled_action(name, reason);
     }
-    if let Some(form) = forms.form.filter(|_| offer.action == Action::MarkApplied) {
+    if offer.action == Action::MarkApplied
+        && let Some(form) = forms.form
+    {
         return answer_form(forms, offer, form);
     }
     let was_submitted = forms.submitted.get("action") == Some(offer.action.name());
-    let value = |field: &str| forms.submitted.get(field).filter(|_| was_submitted);
+    let value = |field: &str| if was_submitted { forms.submitted.get(field) } else { None };
     html! {
         details.offer name="offer" id=(offer.action.name()) open[was_submitted] {
             summary { b { (name) } small { (description) (approval_hint) } }
@@ -204,13 +208,15 @@ pub(crate) fn confirmation(action: Action, reason: Reason) -> &'static str {
 }
 
 fn assignment_and_notes(forms: &ReviewForms<'_>) -> Markup {
-    let (context, review, submitted) = (forms.context, forms.review, forms.submitted);
+    let context = forms.context;
+    let review = forms.review;
+    let submitted = forms.submitted;
     let user_id = &context.operator.principal().actor.id;
     let assignee = review.assignee.as_deref().unwrap_or_default();
     let hidden_fields = html! { (components::form_key()) input type="hidden" name="was" value=(assignee); };
     // Refill only the form that was submitted.
-    let to = submitted.get("to").filter(|_| submitted.get("action").is_none());
-    let note = submitted.get("why").filter(|_| submitted.get("note").is_some());
+    let to = if submitted.get("action").is_none() { submitted.get("to") } else { None };
+    let note = if submitted.get("note").is_some() { submitted.get("why") } else { None };
     html! {
         @match context.forbidden(&OperatorAction::Note { run: review.run, review: Some(review.review) }) {
             Some(reason) => (components::disabled_action("Add a note or assign the review", &reason)),

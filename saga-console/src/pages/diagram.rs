@@ -80,7 +80,9 @@ pub(crate) fn draw(context: &RequestContext, diagram: &Diagram) -> Markup {
 }
 
 fn draw_node(node: &Node, NodeBox { x, y, width }: NodeBox) -> Markup {
-    let (left, right, caption) = (x - width / 2, x + width / 2, caption(node));
+    let left = x - width / 2;
+    let right = x + width / 2;
+    let caption = caption(node);
     let (kind, radius) = match node.kind {
         Kind::Start => ("start", HEIGHT / 2),
         Kind::Step => ("step", 6),
@@ -150,16 +152,27 @@ fn caption(node: &Node) -> String {
         None if node.mark.is_possible => "perhaps",
         None => node.caption,
     };
-    let kind = (node.kind == Kind::Child && state != node.caption).then(|| "child".to_owned());
-    let (outcomes, calls) = (&node.mark.calls, node.mark.calls.values().sum::<usize>());
-    if outcomes.len() > 1 {
-        let name = |visit: Visit| style(visit).1.trim_start_matches(|first: char| !first.is_ascii_alphabetic());
-        return Vec::from_iter(outcomes.iter().map(|(visit, count)| format!("{count} {}", name(*visit))))
-            .join(" \u{b7} ");
+    let calls_by_outcome = &node.mark.calls;
+    let mut parts = Vec::new();
+    if calls_by_outcome.len() > 1 {
+        // The calls of this node have different outcomes, so count each, without its symbol: "2 done", "1 refused".
+        for (visit, count) in calls_by_outcome {
+            let name = style(*visit).1.trim_start_matches(|first: char| !first.is_ascii_alphabetic());
+            parts.push(format!("{count} {name}"));
+        }
+    } else {
+        if node.kind == Kind::Child && state != node.caption {
+            parts.push("child".to_owned());
+        }
+        if !state.is_empty() {
+            parts.push(state.to_owned());
+        }
+        let calls: usize = calls_by_outcome.values().sum();
+        if calls > 1 {
+            parts.push(format!("{calls} calls"));
+        }
     }
-    let calls = (calls > 1).then(|| format!("{calls} calls"));
-    let parts = kind.into_iter().chain((!state.is_empty()).then(|| state.to_owned())).chain(calls);
-    parts.collect::<Vec<_>>().join(" \u{b7} ")
+    parts.join(" \u{b7} ")
 }
 
 fn wrap(label: &str) -> Vec<String> {
@@ -189,21 +202,25 @@ fn width(text: &str, caption: &str) -> i32 {
 /// Returns SVG path data that runs straight through each layer and curves between layers. It leaves a gap for the
 /// label, which is given by the `y` of its centre and its height.
 fn path(points: &[(i32, i32)], label: Option<(i32, i32)>) -> Option<String> {
-    let (first, rest) = points.split_first()?;
-    let mut path = format!("M{} {}", first.0, first.1);
-    let mut last = *first;
-    for (x, y) in rest {
-        if *x == last.0 {
-            if let Some((centre, height)) = label.filter(|(centre, _)| (last.1 < *centre) != (y < centre)) {
-                let half = (y - last.1).signum() * height / 2;
-                path.push_str(&format!("V{}M{x} {}", centre - half, centre + half));
+    let (&(mut last_x, mut last_y), rest) = points.split_first()?;
+    let mut path = format!("M{last_x} {last_y}");
+    for &(x, y) in rest {
+        if x == last_x {
+            let passes = |centre: i32| (last_y < centre) != (y < centre);
+            if let Some((centre, height)) = label
+                && passes(centre)
+            {
+                // A back edge runs upwards, so the sign follows the direction.
+                let half_gap = (y - last_y).signum() * height / 2;
+                path.push_str(&format!("V{}M{x} {}", centre - half_gap, centre + half_gap));
             }
             path.push_str(&format!("V{y}"));
         } else {
-            let half = i32::midpoint(last.1, *y);
-            path.push_str(&format!("C{} {half} {x} {half} {x} {y}", last.0));
+            let middle_y = i32::midpoint(last_y, y);
+            path.push_str(&format!("C{last_x} {middle_y} {x} {middle_y} {x} {y}"));
         }
-        last = (*x, *y);
+        last_x = x;
+        last_y = y;
     }
     Some(path)
 }

@@ -21,16 +21,20 @@ const CHUNK_ROWS: u32 = 500;
 type Chunk<K> = Result<(Table, Option<K>), ClientError>;
 
 pub(crate) async fn runs(context: RequestContext) -> PageResult {
-    let (mut query, now) = (Query::new(&context.query), context.operator.client().now().await?);
+    let mut query = Query::new(&context.query);
+    let now = context.operator.client().now().await?;
     let filter = filter::runs(&mut query, now);
-    let (filter, operator) = (query.finish(filter)?, context.operator.clone());
+    let filter = query.finish(filter)?;
+    let operator = context.operator.clone();
     stream_csv(&context, "runs", now, move |cursor| run_chunk(operator.clone(), filter.clone(), cursor)).await
 }
 
 pub(crate) async fn reviews(context: RequestContext) -> PageResult {
-    let (mut query, now) = (Query::new(&context.query), context.operator.client().now().await?);
+    let mut query = Query::new(&context.query);
+    let now = context.operator.client().now().await?;
     let filter = reviews::filter(&mut query);
-    let (filter, operator) = (query.finish(filter)?, context.operator.clone());
+    let filter = query.finish(filter)?;
+    let operator = context.operator.clone();
     stream_csv(&context, "reviews", now, move |cursor| review_chunk(operator.clone(), filter.clone(), cursor)).await
 }
 

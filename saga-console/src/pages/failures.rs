@@ -55,18 +55,24 @@ impl Bar {
 
 pub(crate) async fn show(context: RequestContext) -> PageResult {
     // The chart covers all states, so drop the state filter.
-    let (query, now) = (&context.query.with("state", None), context.operator.client().now().await?);
+    let query = &context.query.with("state", None);
+    let now = context.operator.client().now().await?;
     let mut parser = Query::new(query);
     let run_query = filter::runs(&mut parser, now);
-    let daily =
-        parser.value("by", "hour or day", |by| ["hour", "day"].contains(&by).then(|| by == "day")).unwrap_or_default();
+    let is_daily = |by: &str| match by {
+        "hour" => Some(false),
+        "day" => Some(true),
+        _ => None,
+    };
+    let daily = parser.value("by", "hour or day", is_daily).unwrap_or_default();
     let run_query = match parser.finish(run_query) {
         Ok(run_query) => run_query,
         Err(invalid) => return Ok(invalid.page(&context, TITLE, &filter::form(&query.with("by", None)))),
     };
     let zone = query.get("zone").and_then(calendar::zone).unwrap_or(TimeZone::UTC);
     let bars = bars(&context, &run_query, &zone, daily, now).await?;
-    let (failed, started): (u64, u64) = (bars.iter().map(Bar::sum).sum(), bars.iter().map(|bar| bar.started).sum());
+    let failed: u64 = bars.iter().map(Bar::sum).sum();
+    let started: u64 = bars.iter().map(|bar| bar.started).sum();
     let summary = format!("{failed} of {} failed or need a person.", run_count(started));
     let by = |by: &str| context.url(format_args!("/failures{}", query.with("by", Some(by)).query_string()));
     let bar_label = |bar: &Bar| bar.from.strftime(if daily { "%Y-%m-%d" } else { "%Y-%m-%d %H:%M" }).to_string();
@@ -77,8 +83,8 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
         div.title { h1 { (TITLE) } p { "By start time, in " (query.get("zone").unwrap_or("UTC")) "." } }
         (components::collapsible_filter(query, &filter::form(query)))
         nav.counts aria-label="Period" {
-            a href=(by("hour")) aria-current=[(!daily).then_some("true")] { "24 hours" }
-            a href=(by("day")) aria-current=[daily.then_some("true")] { "30 days" }
+            a href=(by("hour")) aria-current=[components::aria_current(!daily)] { "24 hours" }
+            a href=(by("day")) aria-current=[components::aria_current(daily)] { "30 days" }
         }
         section #chart {
             div.drawing {
@@ -129,37 +135,44 @@ async fn bars(
     };
     let mut bars = Vec::new();
     for (from, until, start, end) in (0..count).rev().filter_map(period) {
-        let created_before = Some(run_query.filter.created_before.map_or(end, |before| before.min(end)));
+        // Narrow the filter's own period to that of the bar.
         let mut query = run_query.clone();
         query.filter.states.clear();
-        (query.filter.created_from, query.filter.created_before) =
-            (query.filter.created_from.max(Some(start)), created_before);
-        bars.push(async move {
-            let counts = context.operator.count_listed(query.clone()).await?;
-            let has_open = counts.iter().any(|(state, _)| !state.is_terminal());
-            let retrying = if has_open { context.operator.count_retrying(query).await? } else { Vec::new() };
-            // A run that retries an undo must not also count as unwinding.
-            let count_in = |state| {
-                let all = counts.iter().find(|(other, _)| *other == state).map_or(0, |(_, count)| *count);
-                let is_part = |stored: State| state == ListedState::Retrying || state == stored.into();
-                let part = retrying.iter().filter(|(stored, _)| is_part(*stored)).map(|(_, count)| count).sum();
-                if state == ListedState::Retrying { part } else { all.saturating_sub(part) }
-            };
-            Ok::<_, PageError>(Bar {
-                from,
-                until,
-                started: counts.iter().map(|(_, count)| count).sum(),
-                failed: FAILED.map(count_in),
-            })
-        });
+        query.filter.created_from = run_query.filter.created_from.max(Some(start));
+        query.filter.created_before = Some(run_query.filter.created_before.map_or(end, |before| before.min(end)));
+        bars.push(count_bar(context, query, from, until));
     }
     // Limit concurrency, so that one page does not exhaust the connection pool.
     stream::iter(bars).buffered(4).try_collect().await
 }
 
+/// Counts the runs that match `query`, as the bar for the period between `from` and `until`.
+async fn count_bar(
+    context: &RequestContext,
+    query: RunQuery,
+    from: DateTime,
+    until: DateTime,
+) -> Result<Bar, PageError> {
+    let counts = context.operator.count_listed(query.clone()).await?;
+    let has_open = counts.iter().any(|(state, _)| !state.is_terminal());
+    let retrying = if has_open { context.operator.count_retrying(query).await? } else { Vec::new() };
+    let count_in = |state: ListedState| -> u64 {
+        if state == ListedState::Retrying {
+            return retrying.iter().map(|(_, count)| count).sum();
+        }
+        // `counts` includes the retrying runs. For example, a run that retries an undo is counted there as unwinding,
+        // and must not appear twice in the bar.
+        let all = counts.iter().find(|(other, _)| *other == state).map_or(0, |(_, count)| *count);
+        let retrying_in_state = retrying.iter().filter(|(stored, _)| state == ListedState::from(*stored));
+        all.saturating_sub(retrying_in_state.map(|(_, count)| count).sum())
+    };
+    Ok(Bar { from, until, started: counts.iter().map(|(_, count)| count).sum(), failed: FAILED.map(count_in) })
+}
+
 /// Returns the URL of the run list for one bar and state.
 fn runs_url(context: &RequestContext, bar: &Bar, state: &str) -> String {
-    let (from, until) = (calendar::format(bar.from), calendar::format(bar.until));
+    let from = calendar::format(bar.from);
+    let until = calendar::format(bar.until);
     let list =
         context.query.with("by", None).with("state", Some(state)).with("from", Some(&from)).with("until", Some(&until));
     context.url(format_args!("/runs{}", list.query_string()))
@@ -173,7 +186,7 @@ fn chart(bars: &[Bar], daily: bool, summary: &str, bar_label: impl Fn(&Bar) -> S
         let tick = bar.from.strftime(if daily { "%-d %b" } else { "%H:%M" }).to_string();
         Column {
             parts: FAILED.into_iter().zip(bar.failed).map(part).collect(),
-            tick: (position % 6 == 0).then_some(tick),
+            tick: if position % 6 == 0 { Some(tick) } else { None },
         }
     };
     let columns = Vec::from_iter(bars.iter().enumerate().map(column));

@@ -18,11 +18,12 @@ pub(crate) const ALL_STATES: &str = "all";
 
 /// Parses the run filter. Ages are relative to `now`, so that a saved link stays useful.
 pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunQuery {
-    let states = Vec::from_iter(ListedState::selectable().map(ListedState::name)).join(", ");
-    let states = query.values("state", &format!("one of {ALL_STATES}, {states}"), |state| {
+    let state_names = Vec::from_iter(ListedState::selectable().map(ListedState::name)).join(", ");
+    // `state=all` is parsed as `None`.
+    let states = query.values("state", &format!("one of {ALL_STATES}, {state_names}"), |state| {
         if state == ALL_STATES { Some(None) } else { ListedState::named(state).map(Some) }
     });
-    let every = states.contains(&None);
+    let wants_all_states = states.contains(&None);
     let states: Vec<ListedState> = states.into_iter().flatten().collect();
     let reasons = Vec::from_iter(Reason::every().map(Reason::name)).join(", ");
     let before = |text: &str| parse_age(text).map(|age| now.minus(age));
@@ -49,16 +50,18 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunQuery {
         still_since: query.value("still", EXPECTED_DURATION, before),
     };
     runs.code = code(query);
-    if every || !states.is_empty() {
+    if wants_all_states || !states.is_empty() {
         runs = runs.in_states(states);
     }
     labels.into_iter().fold(runs, RunQuery::label)
 }
 
-/// Parses the condition on the error code. Blank fields are no condition, so "without a code" has its own parameter.
+/// Parses the condition on the error code. An empty string selects the errors without a code.
+///
+/// A blank field such as `code=` counts as absent, so that condition has its own parameter, `no_code=yes`.
 pub(crate) fn code(query: &mut Query<'_>) -> Option<String> {
     let code = query.text("code");
-    let no_code = |text: &str| (text == "yes" && code.is_none()).then(String::new);
+    let no_code = |text: &str| if text == "yes" && code.is_none() { Some(String::new()) } else { None };
     query.value("no_code", "yes, and not combined with \u{201c}code\u{201d}", no_code).or(code)
 }
 

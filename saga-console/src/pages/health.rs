@@ -33,15 +33,20 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
     let warnings = context.operator.warnings().await?;
     let has_amounts = !context.operator.sagas_with_amounts().await?.is_empty();
     let failing = operator.failing_runs(None, None).await?;
-    let (retrying, mut lasting) = (failing.retrying.len() as u64, failing.causes);
+    let retrying = failing.retrying.len() as u64;
+    let mut lasting = failing.causes;
     lasting.retain(|cause| cause.is_lasting(overview.now));
     let keys =
         operator.key_policy().await.map_or_else(|error| format!("The key policy is unknown: {error}."), key_policy);
-    let (health, now) = (&overview.health, overview.now);
-    let missing = definitions.iter().map(|(row, _)| row).filter(|row| {
-        row.open > 0 && !overview.workers.iter().any(|worker| worker.definitions.contains(&row.definition))
-    });
-    let missing: Vec<_> = missing.collect();
+    let health = &overview.health;
+    let now = overview.now;
+    let mut without_worker = Vec::new();
+    for (row, _) in &definitions {
+        let has_worker = || overview.workers.iter().any(|worker| worker.definitions.contains(&row.definition));
+        if row.open > 0 && !has_worker() {
+            without_worker.push(row);
+        }
+    }
     let figure = |label: &str, number: u64, is_bad: bool, description: &str| {
         html! {
             div.figure.bad[is_bad] { b { (number) } span { (label) } small { (description) } }
@@ -84,11 +89,11 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
         @if let Some(oldest) = &overview.oldest {
             section #oldest data-live { h2 { "The oldest review" } (reviews::list_table(context, std::slice::from_ref(oldest), false, now).await?) }
         }
-        section #missing data-live { @if !missing.is_empty() {
+        section #missing data-live { @if !without_worker.is_empty() {
             h2 { "Runs without a worker" }
             table.lines {
                 thead { tr { th { "Saga" } th { "Open runs" } th { "Definition" } } }
-                tbody { @for row in missing { tr {
+                tbody { @for row in without_worker { tr {
                     td {
                         a href=(runs::saga_url(context, &row.definition.saga, row.definition.version)) { (row.definition.saga) " v" (row.definition.version) }
                     }

@@ -16,7 +16,8 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
 }
 
 async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageResult {
-    let (operator, pagination) = (&context.operator, pagination_only(&context.query, parse_cursor)?);
+    let operator = &context.operator;
+    let pagination = pagination_only(&context.query, parse_cursor)?;
     let by_cursor = |last, limit| operator.undelivered_after(last, limit);
     let mut messages = pagination.fetch(by_cursor, |page| operator.undelivered(page)).await?;
     let page_links = components::paginate(context, &mut messages, |message| {

@@ -16,13 +16,16 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
     if context.query.filled().next().is_some() {
         return reviews::list(context).await;
     }
-    let (operator, all_reviews) = (&context.operator, ReviewQuery::default());
-    let (store, now) = (operator.client().store(), operator.client().now().await?);
+    let operator = &context.operator;
+    let all_reviews = ReviewQuery::default();
+    let store = operator.client().store();
+    let now = operator.client().now().await?;
     let FailingRuns { causes, retrying, .. } = operator.failing_runs(None, None).await?;
     let open_reviews = reviews::count(&context, all_reviews.clone()).await?;
     let oldest = operator.query_reviews(all_reviews.clone(), Page::first(OLDEST_REVIEWS)).await?;
     let rewinds = reviews::rewinds_to_approve(&context, &all_reviews).await?;
-    let (workers, quarantined) = (store.workers().await?.len(), operator.quarantined(Page::first(1)).await?);
+    let workers = store.workers().await?.len();
+    let quarantined = operator.quarantined(Page::first(1)).await?;
     let recent = throughput::read(&context, &retrying, now).await?;
     let breakers = operator.breakers().await?;
     let figure = |path: &str, number: String, label: &str, is_bad: bool, description: &str| {

@@ -9,7 +9,8 @@ use saga_core::operator::{RecoveryView, Right};
 use saga_operator::text::{concern, counted, recovery_steps, run_count};
 
 pub(crate) async fn notices(context: &RequestContext) -> PageResult<Markup> {
-    let (recoveries, changes) = (context.operator.recoveries().await?, context.operator.server_changes().await?);
+    let recoveries = context.operator.recoveries().await?;
+    let changes = context.operator.server_changes().await?;
     Ok(html! {
         @for change in &changes { p.notice.warn { (display::message(change)) } }
         @for recovery in recoveries.iter().filter(|recovery| recovery.needs_attention()) { (progress(context, recovery)) }

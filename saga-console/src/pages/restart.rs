@@ -31,7 +31,8 @@ pub(crate) async fn form(context: RequestContext, RunPath(run): RunPath) -> Page
 async fn form_page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> PageResult {
     let stored = context.plan(OperatorAction::RestartWithStoredInput { run, key: None }).await?;
     let RunDetails { page, shows_input, .. } = context.operator.run_details(run, true).await?;
-    let (restarts, now) = (context.operator.restarts(run).await?, context.operator.client().now().await?);
+    let restarts = context.operator.restarts(run).await?;
+    let now = context.operator.client().now().await?;
     let expected = context.operator.expected_input(run).await?;
     let version = context.operator.definition_to_restart(run).await?.version;
     let content = html! {
@@ -91,7 +92,7 @@ fn input_form(
     form_error: Option<&FormError>,
 ) -> Markup {
     let submitted = |name: &str| form_error.and_then(|form_error| form_error.submitted.get(name)).map(str::to_owned);
-    let original = page.inputs.as_ref().filter(|_| shows_input);
+    let original = if shows_input { page.inputs.as_ref() } else { None };
     let inputs = submitted("inputs").or_else(|| original.cloned());
     html! {
         form.sheet method="post" {
@@ -113,7 +114,8 @@ fn input_form(
 
 pub(crate) async fn submit(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
     let seen_restarts = form.seen("the number of runs that were started from this one")?;
-    let (input, key) = (form.text("inputs"), form.get("key").map(str::to_owned));
+    let input = form.text("inputs");
+    let key = form.get("key").map(str::to_owned);
     let action = match form.has("stored") {
         true => OperatorAction::RestartWithStoredInput { run, key },
         false => OperatorAction::Restart { run, input, key, seen_restarts },

@@ -31,7 +31,8 @@ pub(crate) async fn page(
 ) -> PageResult {
     let plans = ReviewPlans::of(context, run, review).await?;
     let details = context.operator.run_details(run, false).await?;
-    let (run_page, name) = (&details.page, context.operator.run_name(run).await?);
+    let run_page = &details.page;
+    let name = context.operator.run_name(run).await?;
     let Some(view) = run_page.questions.iter().find(|view| view.review == review) else {
         return Err(PageError::not_found("review"));
     };
@@ -47,12 +48,16 @@ pub(crate) async fn page(
     last.message = context.operator.with_run_name(&last.message).await?;
     let failed = context.operator.describe_failed_decision(run_page, review).await?;
     let cancelled = run_page.status.cancel_requested && !run_page.status.state.is_terminal();
-    let own_answer = (context.operator.principal().actor.id.clone(), run, review);
-    let failed_answer = failed.as_ref().and_then(|_| context.state.submissions.answer(&own_answer));
-    // The status of the user's own decision already reports its failure.
-    let failed = failed.as_ref().filter(|_| !matches!(carried_out, Some(CarriedOut::No { .. })));
-    let submitted =
-        form_error.as_ref().map(|form_error| form_error.submitted.clone()).or(failed_answer).unwrap_or_default();
+    // If a worker has rejected this user's answer, refill the form with it.
+    let answer_key = (context.operator.principal().actor.id.clone(), run, review);
+    let failed_answer = if failed.is_some() { context.state.submissions.answer(&answer_key) } else { None };
+    // If the user's own decision has failed, `decision_status` reports that, so the warnings leave it out.
+    let is_failure_reported = matches!(carried_out, Some(CarriedOut::No { .. }));
+    let failed = if is_failure_reported { None } else { failed.as_ref() };
+    let submitted = match &form_error {
+        Some(form_error) => form_error.submitted.clone(),
+        None => failed_answer.unwrap_or_default(),
+    };
     let output = context.operator.expected_output(run, review).await?;
     let form = context.operator.answer_form(run, review).await?;
     let forms = ReviewForms {
@@ -108,8 +113,9 @@ fn warnings(
     now: Timestamp,
 ) -> Markup {
     let is_open = !view.offers.is_empty();
-    let closed_by =
-        context.operator.proposal_rejection(run_page, view.review).filter(|_| is_open && view.proposed.is_none());
+    let rejection = context.operator.proposal_rejection(run_page, view.review);
+    let closed_by = if is_open && view.proposed.is_none() { rejection } else { None };
+    let failed = if is_open { failed } else { None };
     html! {
         @if is_open && run_page.status.cancel_requested && view.is_blocking() {
             div.notice.warn {
@@ -121,7 +127,7 @@ fn warnings(
                 (plan.in_order())
             }
         }
-        @if let Some(failed) = failed.filter(|_| is_open) { p.notice.warn { "A decision failed " (display::age(failed.at, now)) " ago: " (failed.words) } }
+        @if let Some(failed) = failed { p.notice.warn { "A decision failed " (display::age(failed.at, now)) " ago: " (failed.words) } }
         @if let Some(by) = closed_by {
             div.notice.warn { "Your proposal is no longer open. " b { (by.deed.actor.name) } ": " (saga_operator::text::audit_action(&by.deed)) " " (components::quote(&by.deed.why)) }
         }
@@ -155,7 +161,10 @@ fn decision_status(context: &RequestContext, view: &ReviewView, carried_out: &Ca
 fn outcome(step: Option<&StepPage>, carried_out: Option<&CarriedOut>) -> Markup {
     let makes_attempt = |action: &Action| matches!(action, Action::Retry | Action::Verify | Action::Compensate);
     let was_attempted = matches!(carried_out, Some(CarriedOut::Yes { action }) if makes_attempt(action));
-    let last = step.filter(|_| was_attempted).and_then(|step| Some((step, step.tries.last()?)));
+    let last = match step {
+        Some(step) if was_attempted => step.tries.last().map(|last| (step, last)),
+        _ => None,
+    };
     html! {
         @if let Some((step, last)) = last {
             p.notice data-soon[last.ended.is_none()] { "The last attempt of " b { (step.view.step) } ": " (phase(last.phase)) (last.outcome) "." }
@@ -171,7 +180,9 @@ fn evidence(
     last: &FailureReport,
     now: Timestamp,
 ) -> Markup {
-    let (run_page, run_amounts) = (&details.page, Some(&details.amounts).filter(|amounts| !amounts.is_empty()));
+    let run_page = &details.page;
+    let run_amounts = Some(&details.amounts).filter(|amounts| !amounts.is_empty());
+    let waits_until = if view.decided.is_none() { run_page.status.until } else { None };
     let facts = &view.call.and_then(|call| details.step_facts.get(&call)).cloned().unwrap_or_default();
     html! {
         h2 { "What is known" }
@@ -179,7 +190,7 @@ fn evidence(
             @match view.reason {
                 Reason::AnswerWanted => {
                     dt { "Request" } dd.value { (view.last.message) }
-                    @if let Some(until) = run_page.status.until.filter(|_| view.decided.is_none()) { dt { "The run waits until" } dd { (display::time(until)) } }
+                    @if let Some(until) = waits_until { dt { "The run waits until" } dd { (display::time(until)) } }
                     @if let Some(inputs) = &run_page.inputs { dt { "Input of the run" } dd { (components::value(context, inputs)) } }
                     @if let Some(state) = run_page.published_state() { dt { "Published state" } dd { (components::value(context, state)) } }
                 }

@@ -25,16 +25,15 @@ pub(crate) async fn decide(context: RequestContext, ReviewPath(run, review): Rev
     let leaves_access =
         matches!(&decision, Decision::Escalate { owner } if !context.operator.access().allows_owner(owner));
     let reviews = context.operator.run(run, false).await?.questions;
-    let confirmation = reviews
-        .iter()
-        .find(|view| view.review == review)
-        .filter(|_| is_sensitive(action))
-        .map(|view| confirmation(action, view.reason));
+    let confirmation = match reviews.iter().find(|view| view.review == review) {
+        Some(view) if is_sensitive(action) => Some(confirmation(action, view.reason)),
+        _ => None,
+    };
     let seen = seen(&form)?;
     let outcome =
         submit(&context, &OperatorAction::Decide { run, review, decision, seen }, confirmation, &form).await?;
     if leaves_access && outcome.is_ok() {
-        // The review's page may no longer exist for this user.
+        // The review now belongs to an owner outside this user's access, so its page may no longer exist for them.
         return Ok(redirect(&context.reviews_url()));
     }
     respond(&context, run, review, outcome, seen).await
@@ -45,7 +44,8 @@ pub(crate) async fn answer(
     ReviewPath(run, review): ReviewPath,
     submitted: Fields,
 ) -> PageResult {
-    let (form, seen) = (context.operator.answer_form(run, review).await?, seen(&submitted)?);
+    let form = context.operator.answer_form(run, review).await?;
+    let seen = seen(&submitted)?;
     let action = |value| OperatorAction::Answer { run, review, value };
     let outcome = value_form::submit(&context, action, form.as_ref(), &submitted).await?;
     if outcome.is_ok() {
@@ -77,12 +77,16 @@ pub(crate) async fn withdraw(context: RequestContext, ReviewPath(run, review): R
 pub(crate) async fn assign(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
     let to = form.get("to");
     // The field `was` has the assignee that the page showed, and is blank for nobody.
-    let seen_assignee = form.has("was").then(|| form.get("was").map(str::to_owned));
+    let seen_assignee = if form.has("was") { Some(form.get("was").map(str::to_owned)) } else { None };
     let action = OperatorAction::Assign { run, review, to: to.map(str::to_owned), seen_assignee };
     let people = context.people();
     let is_known = |to: &str| people.iter().any(|(id, _)| id == to) || people.is_empty();
     // An unknown ID may be a typo, so ask once. The field `anyway` has the ID that the user has confirmed.
-    if let Some(to) = to.filter(|to| form.has("was") && !is_known(to) && form.get("anyway") != Some(to))
+    let is_confirmed = form.get("anyway") == to;
+    if let Some(to) = to
+        && form.has("was")
+        && !is_known(to)
+        && !is_confirmed
         && !matches!(context.operator.plan(action.clone()).await?.refusal, Some(Refusal::Stale(_)))
     {
         let message = format!(

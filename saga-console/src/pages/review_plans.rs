@@ -1,4 +1,7 @@
 //! The plans of the forms on a review's page.
+//!
+//! A *plan* tells what an action would do now, or why it would be refused. A form submits the plan's *token*, so that
+//! the action is refused if the plan has changed since the page was rendered.
 
 use crate::context::RequestContext;
 use crate::error::PageResult;
@@ -20,11 +23,12 @@ pub(crate) struct ReviewPlans {
 
 impl ReviewPlans {
     pub(crate) async fn of(context: &RequestContext, run: RunId, review: u32) -> PageResult<ReviewPlans> {
-        let (operator, mut plans) = (&context.operator, ReviewPlans::default());
+        let operator = &context.operator;
+        let mut plans = ReviewPlans::default();
         let open = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
         let reviews = operator.reviews(open, Page::first(LONGEST_BATCH)).await?;
         let Some(view) = reviews.iter().find(|view| view.review == review) else { return Ok(plans) };
-        // A token does not depend on the values that the user will enter.
+        // A token does not depend on the values that the user will enter, so the result and the owner are placeholders.
         for decision in view.offers.iter().filter_map(|offer| decision(offer.action, Some("null"), Some(""))) {
             let action = decision.action();
             let plan = context.plan(OperatorAction::Decide { run, review, decision, seen: None }).await?;

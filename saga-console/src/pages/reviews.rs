@@ -23,7 +23,8 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
     let query = &context.query;
     let form = form(&context);
     let mut parser = Query::new(query);
-    let (review_filter, pagination) = (filter(&mut parser), parser.pagination(parse_cursor));
+    let review_filter = filter(&mut parser);
+    let pagination = parser.pagination(parse_cursor);
     let awaiting_approval = parser.value("agreement", "yes or no", yes_or_no).unwrap_or_default();
     let (review_filter, pagination) = match parser.finish((review_filter, pagination)) {
         Ok(parsed) => parsed,
@@ -32,7 +33,8 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
     if awaiting_approval {
         return proposals(&context, review_filter, &form).await;
     }
-    let (operator, cloned_filter) = (&context.operator, || review_filter.clone());
+    let operator = &context.operator;
+    let cloned_filter = || review_filter.clone();
     let by_cursor = |(run, review), limit| operator.query_reviews_after(cloned_filter(), run, review, limit);
     let mut reviews = pagination.fetch(by_cursor, |page| operator.query_reviews(cloned_filter(), page)).await?;
     let page_links = components::paginate(&context, &mut reviews, |review| format!("{}/{}", review.run, review.review));
@@ -74,11 +76,19 @@ fn suits_a_batch(reason: Reason) -> bool {
 
 /// Returns the filter for the runs of the matching reviews, or `None` if it would also select other runs.
 fn run_filter(fields: &Fields, ReviewQuery { filter, .. }: &ReviewQuery) -> Option<Fields> {
-    let is_exact = filter.owner.is_none() && filter.assignee.is_none() && filter.reason.is_none_or(suits_a_batch);
-    // The row of a quarantined run names a step, but its review does not.
+    // The run list cannot filter by owner or by assignee.
+    let filters_by_person = filter.owner.is_some() || filter.assignee.is_some();
+    if filters_by_person || !filter.reason.is_none_or(suits_a_batch) {
+        return None;
+    }
+    // The row of a quarantined run names a step, but its review does not. With a `step` filter, the run list would
+    // therefore include quarantined runs that the review list omits.
     let states = if fields.get("step").is_some() { "state=review" } else { "state=review&state=quarantined" };
-    let shared = ["saga", "tenant", "step", "reason", "code", "no_code"].into_iter();
-    is_exact.then(|| shared.fold(Fields::parse(states.as_bytes()), |runs, name| runs.with(name, fields.get(name))))
+    let mut runs = Fields::parse(states.as_bytes());
+    for name in ["saga", "tenant", "step", "reason", "code", "no_code"] {
+        runs = runs.with(name, fields.get(name));
+    }
+    Some(runs)
 }
 
 /// Renders the table, with the controls that start a batch if the user can. `action` preselects the batch's action.
@@ -150,7 +160,8 @@ async fn proposals(context: &RequestContext, review_filter: ReviewQuery, form: &
 }
 
 fn form(context: &RequestContext) -> Markup {
-    let (query, user_id) = (&context.query, &context.operator.principal().actor.id);
+    let query = &context.query;
+    let user_id = &context.operator.principal().actor.id;
     let is_set = |name: &str| query.get(name).and_then(yes_or_no) == Some(true);
     html! {
         form.filter data-filter {
@@ -195,7 +206,8 @@ pub(crate) async fn list_table(
 }
 
 fn cells(context: &RequestContext, review: &ReviewView, name: &str, now: Timestamp) -> Markup {
-    let (last, message) = (&review.last, status_first(&review.last.message));
+    let last = &review.last;
+    let message = status_first(&review.last.message);
     html! {
         td.age data-label="Open for" { (display::age(review.opened, now)) }
         td.what {
@@ -249,8 +261,12 @@ pub(crate) fn filter(query: &mut Query<'_>) -> ReviewQuery {
         reason: query.value("reason", &format!("one of {reasons}"), Reason::named),
         assignee: query.text("assignee"),
     };
-    let mut reviews = query.text("tenant").into_iter().fold(filter.into(), ReviewQuery::tenant);
-    (reviews.step, reviews.code) = (query.text("step"), code(query));
+    let mut reviews: ReviewQuery = filter.into();
+    if let Some(tenant) = query.text("tenant") {
+        reviews = reviews.tenant(tenant);
+    }
+    reviews.step = query.text("step");
+    reviews.code = code(query);
     reviews
 }
 

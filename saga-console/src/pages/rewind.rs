@@ -57,8 +57,10 @@ async fn page(
     form_error: Option<FormError>,
 ) -> PageResult {
     let operator = &context.operator;
-    let (page, name) = (operator.run(run, false).await?, operator.run_name(run).await?);
-    let (steps, now) = (operator.possible_rewinds(run, usize::MAX).await?, operator.client().now().await?);
+    let page = operator.run(run, false).await?;
+    let name = operator.run_name(run).await?;
+    let steps = operator.possible_rewinds(run, usize::MAX).await?;
+    let now = operator.client().now().await?;
     let preview = match to {
         Some(to) => {
             let plan = operator.plan(OperatorAction::Rewind { run, to, seen: SeenRewind::default() }).await?;
@@ -72,7 +74,7 @@ async fn page(
         div.title { h1 { (TITLE) } p { "The run undoes that step and all later ones, then executes them again with new keys. Remote services treat these as new requests, so a charge or an email is repeated." } }
         (components::form_error(form_error.as_ref()))
         nav.counts aria-label="Steps" { @for (call, step) in steps.iter().flatten() {
-            a href=(link(context, run, *call)) aria-current=[(to == Some(*call)).then_some("true")] { small { "call " (call.0) } " " (step) }
+            a href=(link(context, run, *call)) aria-current=[components::aria_current(to == Some(*call))] { small { "call " (call.0) } " " (step) }
         } }
         @match &preview {
             Some((preview, plan, effects)) => (preview_form(context, preview, plan, effects, submitted, now)),
@@ -148,9 +150,14 @@ pub(crate) async fn submit(context: RequestContext, RunPath(run): RunPath, form:
         return Err(PageError::invalid("Nothing was done: choose a step and check its preview first."));
     };
     let mut seen = SeenRewind::default();
-    (seen.calls, seen.two_people) = (Some(calls), form.has("two_people"));
+    seen.calls = Some(calls);
+    seen.two_people = form.has("two_people");
     // An empty field means that the form showed no proposal. Forms of earlier releases lack the field.
-    seen.proposal = form.has("proposed").then(|| form.get("proposed").map(|_| form.proposed_at()));
+    seen.proposal = match form.get("proposed") {
+        Some(_) => Some(Some(form.proposed_at())),
+        None if form.has("proposed") => Some(None),
+        None => None,
+    };
     let (action, confirmation) = match form.get("withdraw") {
         Some(_) => (OperatorAction::WithdrawRewind { run, to, seen_proposal: seen.proposal.flatten() }, None),
         None => (OperatorAction::Rewind { run, to, seen }, Some(CONFIRMATION)),

@@ -27,7 +27,8 @@ pub(crate) async fn show(context: RequestContext, RunPath(run): RunPath) -> Page
 
 pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> PageResult {
     let full_values = context.query.get("whole").is_some();
-    // Plan before reading the run, so that a change in between makes the forms stale.
+    // Plan before reading the run. If the run changes in between, the forms then carry outdated tokens and are refused,
+    // instead of confirming a plan that the page did not show.
     let cancel = context.plan(OperatorAction::Cancel { run }).await?;
     let resume = context.plan(OperatorAction::ResumeRun { run }).await?;
     let RunView { details, diagram, timeline, now, .. } = context.operator.run_view(run, full_values).await?;
@@ -42,12 +43,13 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
     let has_signals = is_open && !operator.signal_forms(run).await?.is_empty();
     // An unreadable journal counts as not paused. The page reports the damage.
     let is_paused = is_open && operator.is_paused(run).await.unwrap_or_default();
-    let toggle = if is_paused { resume } else { context.plan(OperatorAction::PauseRun { run }).await? };
+    let pause_or_resume = if is_paused { resume } else { context.plan(OperatorAction::PauseRun { run }).await? };
     let review_filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
     let rewinds = if is_open { operator.rewinds_awaiting_approval(&review_filter).await? } else { Vec::new() };
     let has_children = is_open && timeline.iter().any(|row| row.child.is_some());
     let in_children = if has_children { operator.amounts_of_children(run).await? } else { Amounts::default() };
-    let button = run_summary::primary_button(context, page, &timeline, is_paused && toggle.refusal.is_none());
+    let can_resume = is_paused && pause_or_resume.refusal.is_none();
+    let button = run_summary::primary_button(context, page, &timeline, can_resume);
     let overview = run_summary::overview(context, &details, &in_children, &button, now).await?;
     let rewind = if is_open && !page.steps.is_empty() { rewind::offer(context, run).await? } else { Markup::default() };
     let content = html! {
@@ -82,7 +84,7 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
                     h2 { "Actions" }
                     (super::retry_now::form(context, run).await?)
                     (super::requested_review::form(context, run, form_error.as_ref()).await?)
-                    @if is_open { (open_run_actions(context, page, has_signals, is_paused, &toggle, form_error.as_ref())) }
+                    @if is_open { (open_run_actions(context, page, has_signals, is_paused, &pause_or_resume, form_error.as_ref())) }
                     (rewind)
                     (general_actions(context, page, &plan, &cancel, form_error.as_ref()))
                 }
@@ -112,7 +114,7 @@ fn open_run_actions(
     page: &RunPage,
     has_signals: bool,
     is_paused: bool,
-    toggle: &FormPlan,
+    plan: &FormPlan,
     form_error: Option<&FormError>,
 ) -> Markup {
     let run = page.status.run;
@@ -126,13 +128,13 @@ fn open_run_actions(
         form_error.map(|form_error| &form_error.submitted).filter(|submitted| submitted.get("what") == Some(path));
     html! {
         @if has_signals { (action_link(context, &super::signal::empty_action(run), &url("signal"), "Send a signal", "Any signal that the saga can wait for")) }
-        @match &toggle.refusal {
+        @match &plan.refusal {
             Some(reason) => (disabled_action(name, reason)),
             None => details.offer name="action-form" id=(path) open[submitted.is_some()] {
                 summary { b { (name) } small { (description) } }
                 form id={ (path) "-form" } method="post" action=(url(path)) {
                     (components::form_key())
-                    (components::plan_field(&toggle.token))
+                    (components::plan_field(&plan.token))
                     input type="hidden" name="what" value=(path);
                     @if !is_paused { p.hint { "The pause also ends if the run is cancelled or reaches its deadline." } }
                     (components::reason_field("Reason", !is_paused, submitted.and_then(|submitted| submitted.get("why"))))
@@ -156,8 +158,10 @@ fn general_actions(
     let submitted = |path: &str| {
         form_error.map(|form_error| &form_error.submitted).filter(|submitted| submitted.get("what") == Some(path))
     };
-    let (cancel, note) =
-        (submitted("cancel"), submitted("note").and_then(|submitted| submitted.get("why")).unwrap_or_default());
+    let cancel = submitted("cancel");
+    // If a cancel was submitted for a plan that has changed since, offer to skip that check.
+    let offers_anyway = cancel.is_some_and(|form| form.has("anyway") || form.get("plan") != Some(&cancel_plan.token));
+    let note = submitted("note").and_then(|submitted| submitted.get("why")).unwrap_or_default();
     html! {
         div.offers {
             @match &cancel_plan.refusal {
@@ -169,7 +173,7 @@ fn general_actions(
                         (components::plan_field(&cancel_plan.token))
                         (plan.in_order())
                         @if let Some(caveat) = saga_operator::text::cancel_caveat(status, &plan.effects) { p.hint { (caveat) } }
-                        @if cancel.is_some_and(|form| form.has("anyway") || form.get("plan") != Some(&cancel_plan.token)) {
+                        @if offers_anyway {
                             label.tick { input type="checkbox" name="anyway" value="yes"; span { "Cancel even if this list changes again" } }
                         }
                         p.hint { (saga_operator::text::LATER_EFFECTS) }
@@ -200,7 +204,10 @@ fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Markup {
     let show_all = context.query.get("journal").is_some();
     let hidden = if show_all { 0 } else { page.moments.len().saturating_sub(SHOWN_ENTRIES) };
     let shown = page.moments.get(hidden..).unwrap_or_default();
-    let before = |index: usize| index.checked_sub(1).and_then(|before| shown.get(before)).map(|before| before.at);
+    let gap_before = |index: usize| {
+        let previous = shown.get(index.checked_sub(1)?)?;
+        Some(shown[index].at.since(previous.at))
+    };
     html! {
         details #entries open[show_all] {
             summary { h2 { "Journal" } small { (page.moments.len()) " entries" } }
@@ -209,7 +216,7 @@ fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Markup {
             }
             ol.journal {
                 @for (index, entry) in shown.iter().enumerate() {
-                    @if let Some(gap) = before(index).map(|before| entry.at.since(before)).filter(|gap| *gap >= MIN_GAP) {
+                    @if let Some(gap) = gap_before(index) && gap >= MIN_GAP {
                         li.silence { (duration(gap)) " later, " time datetime=(entry.at) data-local="day" { (entry.at.to_string().get(..10).unwrap_or_default()) } }
                     }
                     (journal_row(context, entry))

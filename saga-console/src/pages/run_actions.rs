@@ -23,7 +23,8 @@ pub(crate) fn routes() -> Router<ConsoleState> {
 }
 
 async fn cancel(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
-    // A busy run makes new effects faster than a person can confirm them, so the form can waive its plan.
+    // A cancel is normally refused if the effects to undo have changed since the form was shown. A busy run makes new
+    // effects faster than a person can confirm them, so the checkbox `anyway` skips that check.
     let form = if form.has("anyway") { form.with("plan", None) } else { form };
     perform(&context, run, OperatorAction::Cancel { run }, Some("cancel"), &form).await
 }

@@ -26,7 +26,7 @@ pub(crate) fn primary_button(context: &RequestContext, page: &RunPage, timeline:
     // The stall reason names the last open child too.
     let of_child = timeline.iter().rev().filter(|row| row.depth > 0 && row.is_open()).find_map(|row| row.review);
     let of_child = of_child.map(|(run, review)| (context.review_url(run, review), "Open the child's review"));
-    let resume = can_resume.then(|| ("#resume-form".to_owned(), "Resume"));
+    let resume = if can_resume { Some(("#resume-form".to_owned(), "Resume")) } else { None };
     html! { @if let Some((url, label)) = own.or(of_child).or(resume) { a.button.primary href=(url) { (label) } } }
 }
 
@@ -38,7 +38,8 @@ pub(crate) async fn overview(
     now: Timestamp,
 ) -> PageResult<Markup> {
     let RunDetails { page, amounts: totals, related, trace_id, .. } = details;
-    let (status, operator) = (&page.status, &context.operator);
+    let status = &page.status;
+    let operator = &context.operator;
     let mut reason = stall_reason(status).unwrap_or_default();
     let error = status.error.as_deref().filter(|error| !reason.contains(error)).unwrap_or_default();
     for review in &page.questions {
@@ -50,7 +51,8 @@ pub(crate) async fn overview(
     }
     let child_errors = operator.child_errors(std::slice::from_ref(status)).await?;
     reason.extend(child_errors.get(&status.run).map(|error| format!("; {error}")));
-    let (reason, error) = (operator.with_run_name(&reason).await?, operator.with_run_name(error).await?);
+    let reason = operator.with_run_name(&reason).await?;
+    let error = operator.with_run_name(error).await?;
     Ok(html! {
         @if !reason.is_empty() { p.why { span { b { "Why it is not moving: " } (display::message(status_first(&reason))) } (button) } }
         @else if !button.0.is_empty() { p.why { span { "A person is needed." } (button) } }
@@ -63,7 +65,7 @@ pub(crate) async fn overview(
             @if let Some(step) = &status.step { div { dt { "At step" } dd { (step) } } }
             @if let Some(until) = status.until { div { dt { @if status.retrying.is_empty() { "Waits until" } @else if status.retrying.iter().all(|call| call.breaker.is_some()) { "Waits at most until" } @else { "Next attempt" } } dd { (display::time(until)) } } }
             @if !error.is_empty() { div { dt { "Last error" } dd.value { (status_first(&error)) } } }
-            @if let Some(deadline) = page.deadline.filter(|_| !status.state.is_terminal()) { div { dt { "Deadline" } dd { (display::time(deadline)) } } }
+            @if let Some(deadline) = page.deadline && !status.state.is_terminal() { div { dt { "Deadline" } dd { (display::time(deadline)) } } }
             @if !status.tenant.is_empty() { div { dt { "Tenant" } dd { (status.tenant) } } }
             div { dt { "Owner" } dd { (page.owner) } }
             @if let Some(parent) = page.parent { div { dt { "Child of" } dd { a href=(context.run_url(parent)) { (operator.run_name(parent).await?) } } } }
@@ -92,7 +94,7 @@ pub(crate) fn review_table(context: &RequestContext, page: &RunPage, now: Timest
     let mut messages = Vec::new();
     for review in &page.questions {
         let message = &review.last.message;
-        messages.push((!shown.contains(&message)).then(|| status_first(message)));
+        messages.push(if shown.contains(&message) { None } else { Some(status_first(message)) });
         shown.push(message);
     }
     html! {

@@ -19,20 +19,24 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
     let query = &context.query;
     let now = context.operator.client().now().await?;
     let mut parser = Query::new(query);
-    let (run_query, pagination) = (filter::runs(&mut parser, now), parser.pagination(|run| run.parse().ok()));
+    let run_query = filter::runs(&mut parser, now);
+    let pagination = parser.pagination(|run| run.parse().ok());
     let (run_query, pagination) = match parser.finish((run_query, pagination)) {
         Ok(parsed) => parsed,
         Err(invalid) => return Ok(invalid.page(&context, "Runs", &filter::form(query))),
     };
     // Counting ended runs by their error code reads their journals, so do it only if the list includes ended runs.
-    let (wanted, mut counted) = (&run_query.filter.states, run_query.clone().in_states([]));
-    let counts_ended = run_query.code.is_none() || wanted.is_empty() || wanted.iter().any(|state| state.is_terminal());
+    let wanted = &run_query.filter.states;
+    let mut counted = run_query.clone().in_states([]);
+    let lists_ended = wanted.is_empty() || wanted.iter().any(|state| state.is_terminal());
+    let counts_ended = run_query.code.is_none() || lists_ended;
     if !counts_ended {
         counted.filter.states = open_states();
     }
     let counts = context.operator.bounded_counts(counted.clone()).await?;
     let retrying = context.operator.count_retrying(counted).await?.iter().map(|(_, count)| count).sum();
-    let (operator, all) = (&context.operator, || run_query.clone());
+    let operator = &context.operator;
+    let all = || run_query.clone();
     let by_cursor = |run, limit| operator.query_runs_after(all(), run, limit);
     let mut runs = pagination.fetch(by_cursor, |page| operator.query_runs(all(), page)).await?;
     let page_links = components::paginate(&context, &mut runs, |run| run.run.to_string());
@@ -93,9 +97,9 @@ fn states(context: &RequestContext, counts: &[(ListedState, u64)], retrying: u64
     let count = |is_counted: &dyn Fn(ListedState) -> bool| display::run_count(counts, is_counted);
     let is_current = |state: Option<&str>| context.query.all("state").eq(state);
     let chip = |state: Option<&str>, label: Markup, count: String| {
-        let hint =
-            (state == Some(ListedState::Retrying.name())).then_some("Also counted as running, waiting or unwinding");
-        html! { a href=(state_url(context, state)) title=[hint] aria-current=[is_current(state).then_some("true")] .none[count == "0"] { (label) " " b { (count) } } }
+        let is_retrying = state == Some(ListedState::Retrying.name());
+        let hint = if is_retrying { Some("Also counted as running, waiting or unwinding") } else { None };
+        html! { a href=(state_url(context, state)) title=[hint] aria-current=[components::aria_current(is_current(state))] .none[count == "0"] { (label) " " b { (count) } } }
     };
     html! {
         nav.counts aria-label="States" {
@@ -123,7 +127,8 @@ async fn render_table(
     now: Timestamp,
 ) -> PageResult<Markup> {
     let operator = &context.operator;
-    let (run_amounts, mut child_errors) = (operator.amounts_of(runs).await?, operator.child_errors(runs).await?);
+    let run_amounts = operator.amounts_of(runs).await?;
+    let mut child_errors = operator.child_errors(runs).await?;
     let restarts = operator.restarts_of(runs).await?;
     let names = operator.run_names(runs.iter().map(|run| run.key.as_str()).collect()).await?;
     Ok(html! {

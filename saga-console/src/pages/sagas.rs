@@ -76,11 +76,14 @@ async fn page(context: &RequestContext, saga: &str, version: u32, form_error: Op
     if definitions.is_empty() {
         return Err(PageError::not_found("saga"));
     }
-    let (pause, resume) = (pause_action(saga, version, true), pause_action(saga, version, false));
-    let (pause, resume) = (context.plan(pause).await?, context.plan(resume).await?);
+    let pause = pause_action(saga, version, true);
+    let resume = pause_action(saga, version, false);
+    let pause = context.plan(pause).await?;
+    let resume = context.plan(resume).await?;
     let (overview, _) = context.operator.bounded_overview().await?;
     let paused = find_pause(&overview.paused, saga, version);
-    let (title, now) = (format!("{saga} v{version}"), overview.now);
+    let title = format!("{saga} v{version}");
+    let now = overview.now;
     let start_url = format!("{}/start", link(context, saga, version));
     let plan = if paused.is_some() { resume } else { pause };
     let content = html! {
@@ -163,7 +166,8 @@ async fn set_paused(context: &RequestContext, form: Fields, should_pause: bool) 
     let saga = form.get("saga").unwrap_or_default().to_owned();
     let version = form.get("version").and_then(parse_version).unwrap_or_default();
     let action = pause_action(&saga, version, should_pause);
-    match components::submit(context, &action, should_pause.then_some("pause"), &form).await? {
+    let confirmation = if should_pause { Some("pause") } else { None };
+    match components::submit(context, &action, confirmation, &form).await? {
         Ok(_) => Ok(components::redirect(&link(context, &saga, version))),
         Err(refused) => page(context, &saga, version, Some(refused)).await,
     }

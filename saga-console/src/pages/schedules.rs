@@ -26,6 +26,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
     let mut schedules = context.operator.schedules(raw_param(&context, "after"), PAGE_SIZE + 1).await?;
     let has_more = schedules.len() > PAGE_SIZE as usize;
     schedules.truncate(PAGE_SIZE as usize);
+    let next_page_after = if has_more { schedules.last() } else { None };
     let mut views = Vec::new();
     for schedule in &schedules {
         views.push(context.operator.schedule_view(schedule.clone()).await?);
@@ -50,7 +51,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
                     } }
                 }
             }
-            @if let Some(last) = schedules.last().filter(|_| has_more) {
+            @if let Some(last) = next_page_after {
                 nav.pagination aria-label="Pagination" { a rel="next" href={ (context.url("/schedules?after=")) (encode_segment(&last.name)) } { "Next" } }
             }
         }
@@ -120,6 +121,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
     let submitted = form_error.as_ref().map(|error| error.submitted.clone()).unwrap_or_default();
     let form = |name: &str, sample: ScheduleAction, title: &str, hint: &str, fields: Markup| {
         let is_open = submitted.get("action") == Some(name);
+        let submitted_reason = if is_open { submitted.get("why") } else { None };
         html! {
             details.offer open[is_open] {
                 summary { b { (title) } small { (hint) } }
@@ -128,7 +130,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
                         (components::form_key())
                         @if let Some((_, token)) = tokens.iter().find(|(change, _)| *change == sample) { (components::plan_field(token)) }
                         (fields)
-                        (components::reason_field("Reason", true, submitted.get("why").filter(|_| is_open)))
+                        (components::reason_field("Reason", true, submitted_reason))
                         button type="submit" name="action" value=(name) { (title) }
                     }
                 }
@@ -178,7 +180,9 @@ fn facts(context: &RequestContext, schedule: &ScheduleStatus) -> Markup {
 }
 
 pub(crate) async fn change(context: RequestContext, form: Fields) -> PageResult {
-    let (operator, schedule, reason) = (&context.operator, schedule(&context).await?, form.text("why"));
+    let operator = &context.operator;
+    let schedule = schedule(&context).await?;
+    let reason = form.text("why");
     let reject = |error: FormError| page(&context, Some(error));
     let action = match form.get("action") {
         Some("pause") => Ok(ScheduleAction::Pause),

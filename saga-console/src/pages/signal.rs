@@ -25,7 +25,8 @@ pub(crate) async fn form(context: RequestContext, RunPath(run): RunPath) -> Page
 }
 
 async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> PageResult {
-    let (page, forms) = (context.operator.run(run, false).await?, context.operator.signal_forms(run).await?);
+    let page = context.operator.run(run, false).await?;
+    let forms = context.operator.signal_forms(run).await?;
     let status = &page.status;
     let open_requests =
         page.questions.iter().filter(|review| review.reason == Reason::AnswerWanted && review.decided.is_none());

@@ -61,7 +61,8 @@ pub(crate) fn input(
 }
 
 fn row(context: &RequestContext, details: &RunDetails, run_name: &str, step: &StepPage, now: Timestamp) -> Markup {
-    let (run, view) = (details.page.status.run, &step.view);
+    let run = details.page.status.run;
+    let view = &step.view;
     let facts = details.step_facts.get(&view.call);
     let previous = std::iter::once(None).chain(step.tries.iter().map(|attempt| attempt.failure.as_ref()));
     let attempts = html! { @for (attempt, previous) in step.tries.iter().zip(previous) { (attempt_details(attempt, previous, now)) } };

@@ -27,9 +27,12 @@ pub(crate) struct Throughput(Vec<[u64; PARTS.len()]>);
 
 /// `retrying` has the start time of each retrying run.
 pub(crate) async fn read(context: &RequestContext, retrying: &[Timestamp], now: Timestamp) -> PageResult<Throughput> {
-    let (ago, mut periods) = (|periods| now.minus(minutes(periods * PERIOD_MINUTES)), Vec::new());
+    let ago = |periods| now.minus(minutes(periods * PERIOD_MINUTES));
+    let mut periods = Vec::new();
     for period in (0..PERIODS).rev() {
-        let (created_from, created_before) = (Some(ago(period + 1)), (period > 0).then(|| ago(period)));
+        let created_from = Some(ago(period + 1));
+        // The latest period has no end.
+        let created_before = if period > 0 { Some(ago(period)) } else { None };
         let query = RunQuery::from(RunFilter { created_from, created_before, ..RunFilter::default() });
         let [mut completed, mut ended, mut open, mut review] = [0; 4];
         for (state, count) in context.operator.count_runs(query).await? {
@@ -62,7 +65,8 @@ impl Throughput {
             let age = format!("{} min ago", period * PERIOD_MINUTES);
             let part = |((class, label), count)| (class, count, format!("From {age}: {count} {label}"));
             let parts = PARTS.into_iter().zip(*counts).map(part).collect();
-            Column { parts, tick: period.is_multiple_of(3).then_some(age) }
+            let tick = if period.is_multiple_of(3) { Some(age) } else { None };
+            Column { parts, tick }
         };
         let columns = Vec::from_iter(self.0.iter().zip((1..=PERIODS).rev()).map(column));
         let summary =

@@ -48,8 +48,8 @@ impl Axis {
     /// Creates an axis that covers these instants.
     pub(super) fn of(mut instants: Vec<Timestamp>) -> Axis {
         instants.sort_unstable();
-        let (start, end) = (instants.first().copied().unwrap_or(Timestamp(0)), instants.last().copied());
-        let end = end.unwrap_or(start);
+        let start = instants.first().copied().unwrap_or(Timestamp(0));
+        let end = instants.last().copied().unwrap_or(start);
         // Choose the folds: as many of the longest gaps as possible, provided that the shortest of them is still much
         // longer than `rest`, the time that stays linear.
         let mut gaps: Vec<(Timestamp, Timestamp)> = instants.windows(2).map(|pair| (pair[0], pair[1])).collect();
@@ -67,12 +67,15 @@ impl Axis {
         let folded_width =
             if linear == 0.0 && count > 0 { 100.0 - MIN_WIDTH * (folds + 1.0) } else { (folds * 28.0).min(64.0) };
         let linear_width = 100.0 - folded_width - MIN_WIDTH * (folds + 1.0);
-        let (mut segments, mut x, mut at) = (Vec::new(), 0.0, start);
+        let mut segments = Vec::new();
+        let mut x = 0.0_f64;
+        let mut at = start;
         let mut add = |to: Timestamp, is_folded: bool| {
             let share = if linear == 0.0 { 1.0 } else { to.since(at).as_secs_f64() / linear };
             let width = if is_folded { folded_width / folds } else { MIN_WIDTH + linear_width * share };
             segments.push(Segment { from: at, to, is_folded, x, width });
-            (x, at) = (x + width, to);
+            x += width;
+            at = to;
         };
         for (from, to) in gaps {
             add(from, false);

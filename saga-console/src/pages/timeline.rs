@@ -27,7 +27,8 @@ pub(crate) fn draw(context: &RequestContext, rows: &[Row], now: Timestamp) -> Ma
         return html! { p.empty { "Nothing has happened yet." } };
     }
     let axis = Axis::of(periods().flat_map(|period| [period.from, end(period, now)]).collect());
-    let (ticks, activities) = (axis.ticks(), periods().map(|period| period.activity).collect::<BTreeSet<_>>());
+    let ticks = axis.ticks();
+    let activities = periods().map(|period| period.activity).collect::<BTreeSet<_>>();
     let folds = || axis.segments.iter().filter(|segment| segment.is_folded);
     let grid = html! {
         @for fold in folds() { rect.fold x=(percent(fold.x)) width=(percent(fold.width)) height="100%" {} }
@@ -76,9 +77,15 @@ fn groups(rows: &[Row]) -> Vec<(bool, &[Row])> {
     let has_failed = |row: &Row| row.periods.iter().any(|period| period.activity == Activity::Failure);
     let indices = |test: fn(&Row) -> bool| (0..rows.len()).filter(move |index| test(&rows[*index]));
     let notable: BTreeSet<usize> = indices(Row::is_open).chain(indices(has_failed)).take(NOTABLE_ROWS).collect();
-    let is_shown = |index: usize| index < FIRST_ROWS || index + LAST_ROWS >= rows.len() || notable.contains(&index);
-    let (mut groups, mut first) = (Vec::new(), 0);
-    for next in (1..=rows.len()).filter(|next| *next == rows.len() || is_shown(*next) != is_shown(next - 1)) {
+    let is_near_an_end = |index: usize| index < FIRST_ROWS || index + LAST_ROWS >= rows.len();
+    let is_shown = |index: usize| is_near_an_end(index) || notable.contains(&index);
+    let mut groups = Vec::new();
+    let mut first = 0;
+    for next in 1..=rows.len() {
+        let continues_group = next < rows.len() && is_shown(next) == is_shown(next - 1);
+        if continues_group {
+            continue;
+        }
         // A group of fewer than four rows is not worth collapsing.
         groups.push((is_shown(first) || next - first < 4, &rows[first..next]));
         first = next;
@@ -104,7 +111,8 @@ fn draw_row(context: &RequestContext, row: &Row, axis: &Axis, grid: &Markup, now
             svg aria-hidden="true" {
                 (grid)
                 @for period in &row.periods[row.periods.len().saturating_sub(MAX_PERIODS)..] {
-                    @let (from, to) = (axis.x(period.from), axis.x(end(period, now)));
+                    @let from = axis.x(period.from);
+                    @let to = axis.x(end(period, now));
                     rect class={ "bar " (style(period.activity).0) } x=(percent(from)) width=(percent((to - from).max(0.3)))
                         y="30%" height="40%" rx="2" { title { (describe(period)) } }
                 }

@@ -16,7 +16,8 @@ pub(super) fn render(form: &Form, submitted: &Fields, errors: &[FieldError]) -> 
         }
     };
     html! {
-        // Enter presses the first button of a form, which must not be one that changes a list.
+        // The Enter key presses the first submit button of a form. Without this hidden one, that would be "Remove" or
+        // "Add a row".
         @if renderer.has_rows.get() { input type="submit" hidden aria-label="Submit"; }
         (controls)
     }
@@ -67,7 +68,8 @@ impl Renderer<'_> {
         let need = need.of(field);
         let caption = html! { (label) @if field.is_certainly_optional() { " " small { "optional" } } };
         let help = html! { @if !help.is_empty() { small.help { (help) } } };
-        // A script may have sent a list as JSON, which the form must then show.
+        // A list normally has a control for each item. If a script has sent the whole list as JSON, the form shows
+        // that text in a single control instead.
         let has_parts =
             matches!(field.control(), Control::Rows | Control::Items) && self.text(&field.path).trim().is_empty();
         html! {
@@ -86,7 +88,8 @@ impl Renderer<'_> {
 
     /// Renders the content of a field that has several controls.
     fn members(&self, field: &Field, label: &str, need: Need) -> Markup {
-        let (name, text) = (name(&field.path), self.text(&field.path));
+        let name = name(&field.path);
+        let text = self.text(&field.path);
         let option = |value: &str, label: &str, help: &str| {
             html! {
                 label.tick {
@@ -143,7 +146,9 @@ impl Renderer<'_> {
 
     /// Renders the control of a field that has only one.
     fn input(&self, field: &Field, need: Need) -> Markup {
-        let (name, text, focus) = (name(&field.path), self.text(&field.path), self.wants_focus.take());
+        let name = name(&field.path);
+        let text = self.text(&field.path);
+        let focus = self.wants_focus.take();
         let required = need == Need::Required && !field.has_default() && !field.needs_empty_setting();
         let invalid = self.error(field).map(|_| "true");
         let picker = match field.control() {
@@ -161,7 +166,8 @@ impl Renderer<'_> {
                 // The placeholder lets the style sheet tell whether the control is empty.
                 textarea name=(name) rows="1" dir="auto" placeholder=" " autofocus[focus] aria-invalid=[invalid] { (content) }
             } @else {
-                // Not a placeholder, which a narrow screen would cut off and typing would hide.
+                // The expected format is shown as help text. A narrow screen would cut off a placeholder, and typing
+                // would hide it.
                 @if invalid.is_none() { small.help.expected { (field.expected()) } }
                 @if matches!(field.kind, FieldKind::Json(_)) {
                     textarea.code name=(name) rows="3" spellcheck="false" required[required] autofocus[focus] aria-invalid=[invalid] { (content) }
@@ -182,7 +188,8 @@ impl Renderer<'_> {
 
     /// Renders the controls for a field's settings.
     fn extras(&self, field: &Field) -> Markup {
-        let (zone, empty) = (field.setting(Setting::Zone), field.setting(Setting::Empty));
+        let zone = field.setting(Setting::Zone);
+        let empty = field.setting(Setting::Empty);
         let caption = match field.kind {
             FieldKind::Text(_) => "Empty text",
             FieldKind::Group(_) => "Given, even if all of its fields are empty",

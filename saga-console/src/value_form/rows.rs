@@ -7,7 +7,7 @@ use saga_operator::form::{MAX_ROWS, Setting};
 
 /// Returns the submitted fields after the change that an `add` or `remove` button asks for, if one was pressed.
 pub(super) fn edit(submitted: &Fields) -> PageResult<Option<Fields>> {
-    // Nested lists multiply, so the limit for each list is not enough.
+    // Each row of a list can contain another list, so the limit must apply to the rows of all lists together.
     let counts = submitted.filled().filter(|(name, _)| name.ends_with(Setting::Rows.name()));
     let total = counts.filter_map(|(_, count)| count.parse().ok()).fold(0, usize::saturating_add);
     if total > MAX_ROWS - usize::from(submitted.has("add")) {
