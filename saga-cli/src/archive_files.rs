@@ -24,11 +24,16 @@ pub(crate) fn prepare(folder: &Path) -> Result<(), Exit> {
     let folder = &std::path::absolute(folder).map_err(io_error(folder))?;
     let missing = folder.ancestors().take_while(|folder| !folder.exists()).count();
     fs::create_dir_all(folder).map_err(io_error(folder))?;
-    folder.ancestors().skip(1).take(missing).try_for_each(|parent| sync_folder(parent).map_err(io_error(parent)))?;
+    // A new folder is durable only once its parent is synced.
+    for parent in folder.ancestors().skip(1).take(missing) {
+        sync_folder(parent).map_err(io_error(parent))?;
+    }
     for entry in fs::read_dir(folder).map_err(io_error(folder))?.flatten() {
         let name = entry.file_name().to_string_lossy().into_owned();
+        let is_unfinished = name.starts_with(PREFIX) && name.ends_with(UNFINISHED_SUFFIX);
+        // A process holds a lock on the file that it is writing: see `NewFile::create`.
         let is_abandoned = || File::open(entry.path()).is_ok_and(|file| file.try_lock().is_ok());
-        if name.starts_with(PREFIX) && name.ends_with(UNFINISHED_SUFFIX) && is_abandoned() {
+        if is_unfinished && is_abandoned() {
             // The file's runs are still in the store, so a file that cannot be deleted is harmless.
             drop(fs::remove_file(entry.path()));
         }
@@ -128,16 +133,15 @@ pub(crate) fn read(path: &Path) -> Result<impl Iterator<Item = Result<ExportedRu
         Some([0xfe, 0xff]) => (Box::new(BufReader::new(Utf16::new(file, u16::from_be_bytes))), false),
         _ => (Box::new(file), false),
     };
-    Ok((1_u64..).zip(std::iter::from_fn(move || archive_lines::next(&mut text).transpose())).filter_map(
-        move |(number, line)| {
-            let run = match line {
-                Ok(line) if line.trim_start_matches('\u{feff}').trim().is_empty() => return None,
-                Ok(line) => ExportedRun::from_line(&line),
-                Err(error) if error.kind() == io::ErrorKind::FileTooLarge => Err(error.to_string()),
-                Err(error) if is_compressed => Err(format!("the file is truncated or damaged: {error}")),
-                Err(error) => Err(format!("not an exported run: {error}")),
-            };
-            Some(run.map_err(|message| usage_error(format!("line {number}: {message}"))))
-        },
-    ))
+    let lines = std::iter::from_fn(move || archive_lines::next(&mut text).transpose());
+    Ok((1_u64..).zip(lines).filter_map(move |(number, line)| {
+        let run = match line {
+            Ok(line) if line.trim_start_matches('\u{feff}').trim().is_empty() => return None,
+            Ok(line) => ExportedRun::from_line(&line),
+            Err(error) if error.kind() == io::ErrorKind::FileTooLarge => Err(error.to_string()),
+            Err(error) if is_compressed => Err(format!("the file is truncated or damaged: {error}")),
+            Err(error) => Err(format!("not an exported run: {error}")),
+        };
+        Some(run.map_err(|message| usage_error(format!("line {number}: {message}"))))
+    }))
 }

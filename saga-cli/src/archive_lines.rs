@@ -14,7 +14,8 @@ pub(crate) fn next(text: &mut impl BufRead) -> io::Result<Option<String>> {
     let mut line = Vec::new();
     loop {
         let start = line.len();
-        if text.by_ref().take(WINDOW as u64).read_until(b'\n', &mut line)? < WINDOW || line.ends_with(b"\n") {
+        let bytes_read = text.by_ref().take(WINDOW as u64).read_until(b'\n', &mut line)?;
+        if bytes_read < WINDOW || line.ends_with(b"\n") {
             break;
         }
         let window = String::from_utf8_lossy(&line[start..]);

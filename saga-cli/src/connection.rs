@@ -179,6 +179,7 @@ pub(crate) fn reject_url(path: &Path, subject: &str) -> Result<(), Exit> {
 /// `host=db password=secret`.
 fn looks_like_address(text: &str) -> bool {
     let text = text.to_ascii_lowercase();
+    // Skip the prefix of a Windows verbatim or device path.
     let local = text.strip_prefix(r"\\?\").or_else(|| text.strip_prefix(r"\\.\")).unwrap_or(&text);
     // A colon after a Windows drive letter or in a Unix path does not start a password.
     let rest = match local.as_bytes() {
@@ -188,13 +189,11 @@ fn looks_like_address(text: &str) -> bool {
         _ => local,
     };
     let has_credentials = || rest.split_once('@').is_some_and(|(before, _)| before.contains(':'));
-    text.contains("://")
-        || text.starts_with("postgres") && text.contains(":/")
-        || text.starts_with("mysql:")
-        || text.starts_with("mariadb:")
-        || text.contains("password=")
-        || text.contains(";pwd=")
-        || has_credentials()
+    let is_postgres_url = text.starts_with("postgres") && text.contains(":/");
+    let is_mysql_url = text.starts_with("mysql:") || text.starts_with("mariadb:");
+    let is_url = text.contains("://") || is_postgres_url || is_mysql_url;
+    let has_password_option = text.contains("password=") || text.contains(";pwd=");
+    is_url || has_password_option || has_credentials()
 }
 
 /// Opens the existing store and returns its operator client.
@@ -215,7 +214,10 @@ pub(crate) fn actor_name(arguments: &Arguments) -> Result<String, Exit> {
 /// Asks the system for the account name, because containers often do not set `USER`.
 fn account_name() -> Option<String> {
     let output = std::process::Command::new("id").arg("-un").output().ok()?;
-    output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
+    if !output.status.success() {
+        return None;
+    }
+    Some(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
 /// Opens the store as the person who runs this command. `payloads` grants the permission to read inputs and results.
@@ -298,11 +300,14 @@ pub(crate) async fn find_review_where(
     let mut reviews = operator.run(run, false).await?.questions;
     let found = match selector.number {
         Some(number) => reviews.into_iter().find(|view| view.review == number),
-        // If no review is open, use the last one, so that a person who is too late is told who decided it.
         None => {
             let open = reviews.iter().enumerate().filter(|(_, view)| !view.offers.is_empty());
-            let open = open.min_by_key(|(_, view)| (!fits(view), !view.is_blocking())).map(|(index, _)| index);
-            open.map(|open| reviews.swap_remove(open)).or_else(|| reviews.pop())
+            // `false` sorts before `true`.
+            match open.min_by_key(|(_, view)| (!fits(view), !view.is_blocking())) {
+                Some((index, _)) => Some(reviews.swap_remove(index)),
+                // If no review is open, use the last one, so that a person who is too late is told who decided it.
+                None => reviews.pop(),
+            }
         }
     };
     found.ok_or_else(|| {

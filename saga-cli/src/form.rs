@@ -36,8 +36,9 @@ pub(crate) fn value(form: &Form, args: &ValueArgs) -> Result<String, Exit> {
         }
         take(&form.field, &mut unused, &mut texts);
         // An invalid choice leaves its variant's fields unused. Report the invalid choice, not the unused fields.
-        let is_choice_wrong = || has_wrong_choice(&form.field, &texts);
-        if let Some(path) = unused.keys().next().filter(|_| !is_choice_wrong()) {
+        if let Some(path) = unused.keys().next()
+            && !has_wrong_choice(&form.field, &texts)
+        {
             let flag = if path.is_empty() { "`--value`".to_owned() } else { format!("the field `{path}`") };
             return Err(usage_error(format!("{flag} is not part of this value")));
         }

@@ -58,8 +58,13 @@ pub(crate) struct CodeArgs {
 }
 
 impl CodeArgs {
+    /// Returns the error code to filter by. An empty string selects the failures without a code.
     pub(crate) fn condition(&self) -> Option<String> {
-        self.code.clone().or(self.no_code.then(String::new))
+        match &self.code {
+            Some(code) => Some(code.clone()),
+            None if self.no_code => Some(String::new()),
+            None => None,
+        }
     }
 }
 

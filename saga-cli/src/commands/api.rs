@@ -17,7 +17,8 @@ pub(super) async fn serve(arguments: &Arguments, command: &Api, screen: Screen) 
         return Err(Exit::Usage(message.to_owned()));
     }
     let people = PeopleFile::open(&command.people).map_err(|error| Exit::Usage(error.to_string()))?;
-    let (listen, proxies) = (command.listen, command.proxy.clone());
+    let listen = command.listen;
+    let proxies = command.proxy.clone();
     if !listen.ip().is_loopback() && proxies.is_empty() {
         print_message("warning: this server has no TLS. Put a TLS proxy in front of it, and name that with `--proxy`");
     }

@@ -100,7 +100,8 @@ async fn pass(operator: &Operator, args: &Archive, before: Timestamp, screen: Sc
         Err(answer) => return print_answer(screen, &answer),
     };
     archive_files::prepare(&args.to)?;
-    let (mut totals, progress) = (Archived::default(), ProgressBar::new_spinner());
+    let mut totals = Archived::default();
+    let progress = ProgressBar::new_spinner();
     while let Some((file, runs)) = write(&mut export, args, operator.client().now().await?, &mut totals).await? {
         for batch in runs.chunks(args.batch.into()) {
             match operator.remove(batch.to_vec(), &file.to_string_lossy(), reason).await? {
@@ -139,9 +140,12 @@ async fn write(
     now: Timestamp,
     totals: &mut Archived,
 ) -> Result<Option<(PathBuf, Vec<RunId>)>, Exit> {
-    // Each file needs its own definitions. If a skipped run carries one, attach it to the next run that uses it.
+    // Each file needs its own copy of the definitions. The export attaches a definition only to the first run that uses
+    // it. That run may be kept and not archived, so `definitions` holds it for the first run that is written.
     export.describe_again();
-    let (mut file, mut runs, mut definitions) = (None, Vec::new(), HashMap::new());
+    let mut file = None;
+    let mut runs = Vec::new();
+    let mut definitions = HashMap::new();
     while runs.len() < RUNS_PER_FILE
         && let batch = export.next(args.batch.into()).await?
         && !batch.is_empty()
@@ -162,5 +166,8 @@ async fn write(
             runs.push(run.row.run);
         }
     }
-    file.map(|file| Ok((file.finish()?, runs))).transpose()
+    match file {
+        Some(file) => Ok(Some((file.finish()?, runs))),
+        None => Ok(None),
+    }
 }

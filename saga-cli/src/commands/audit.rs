@@ -69,7 +69,8 @@ async fn for_each_record(
     operator: &Operator,
     mut each: impl FnMut(&AuditEntry) -> Result<(), Exit>,
 ) -> Result<u64, Exit> {
-    let (mut after, mut count) = (0, 0);
+    let mut after = 0;
+    let mut count = 0;
     loop {
         let page = match operator.audit(AuditFilter::default(), after, LONGEST_BATCH).await? {
             Ok(page) => page,

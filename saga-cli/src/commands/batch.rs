@@ -32,7 +32,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
     match command {
         BatchCommand::Start { action, filter, runs, batch, to, pause, reason } => {
             let now = operator.client().store().now().await?;
-            let (operation, mut names) = (operation_of(*action, to.clone(), now)?, BTreeMap::new());
+            let operation = operation_of(*action, to.clone(), now)?;
+            let mut names = BTreeMap::new();
             for name in runs {
                 let selector = RunSelector { run: name.clone(), tenant: filter.tenant.clone().unwrap_or_default() };
                 names.insert(find_run(&operator, &selector).await?, name.as_str());
@@ -125,7 +126,8 @@ async fn start(
     pause: Duration,
     screen: Screen,
 ) -> Result<(), Exit> {
-    let (name, count) = (preview.operation.name(), preview.items.len());
+    let name = preview.operation.name();
+    let count = preview.items.len();
     for RunGroup { description, runs, .. } in &preview.skipped {
         if names.is_empty() {
             print_message(&format!("skipped {}: {}", run_count(runs.len()), quoted(description)));
@@ -154,10 +156,11 @@ async fn start(
         }
         _ => {}
     }
-    match if names.is_empty() { preview.refused } else { preview.skipped_runs() } {
-        0 => Ok(()),
-        skipped => Err(Exit::Partial(format!("{skipped} of the selected runs do not allow {name}"))),
+    let skipped = if names.is_empty() { preview.refused } else { preview.skipped_runs() };
+    if skipped > 0 {
+        return Err(Exit::Partial(format!("{skipped} of the selected runs do not allow {name}")));
     }
+    Ok(())
 }
 
 /// Returns a preview as text and as JSON.
@@ -170,9 +173,9 @@ async fn describe_preview(operator: &Operator, preview: &BatchPreview) -> Result
     let line = |group: &RunGroup| format!("  {} of {}", run_count(group.runs.len()), quoted(&group.description));
     let mut lines = Vec::from_iter(preview.included.iter().map(line));
     lines.extend(batch_total(preview).map(|total| quoted(&total)));
-    lines.extend(
-        (preview.proposals > 0).then(|| format!("A second person must approve {}.", run_count(preview.proposals))),
-    );
+    if preview.proposals > 0 {
+        lines.push(format!("A second person must approve {}.", run_count(preview.proposals)));
+    }
     lines.extend(batch_caveat(&preview.operation).map(str::to_owned));
     lines.push(format!("For example:\n  {}", examples.join("\n  ")));
     let group = |RunGroup { description, runs, .. }: &RunGroup| {
@@ -311,8 +314,13 @@ async fn run_batch(operator: &Operator, batch: Uuid, pause: Duration, screen: Sc
     bar.finish_and_clear();
     let outcomes = operator.batch_outcomes(&row).await?;
     print_batch(screen, &row, &outcomes)?;
+    check_completion(batch, &row, &outcomes, proposed)
+}
+
+/// Fails if a batch that has ended leaves work to do. `proposed` is the number of runs that only got a proposal.
+fn check_completion(batch: Uuid, row: &BatchRow, outcomes: &[ItemOutcome], proposed: u64) -> Result<(), Exit> {
     let next = |action: &str| format!("`saga batch start {action} --batch {batch}`");
-    let restarts = BatchOperation::of(&row) == Some(BatchOperation::MarkAndRestart);
+    let restarts = BatchOperation::of(row) == Some(BatchOperation::MarkAndRestart);
     if proposed > 0 {
         let then = if restarts { format!(", then {}", next("restart")) } else { String::new() };
         return Err(Exit::Partial(format!(
@@ -322,11 +330,13 @@ async fn run_batch(operator: &Operator, batch: Uuid, pause: Duration, screen: Sc
             next("approve")
         )));
     }
-    let is_left = |item: &&ItemOutcome| {
+    let lacks_restart = |item: &&ItemOutcome| {
+        let is_only_marked = item.result == ItemResult::Accepted && item.restart.is_none();
         let is_unfinished = item.latest().is_some_and(|run| run.state != State::Completed);
-        restarts && item.result == ItemResult::Accepted && item.restart.is_none() && is_unfinished
+        is_only_marked && is_unfinished
     };
-    if let left @ 1.. = outcomes.iter().filter(is_left).count() {
+    let left = if restarts { outcomes.iter().filter(lacks_restart).count() } else { 0 };
+    if left > 0 {
         return Err(Exit::Partial(format!("marked, but not restarted: {}. See {}", run_count(left), next("restart"))));
     }
     let message = format!(

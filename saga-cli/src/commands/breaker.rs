@@ -29,7 +29,8 @@ async fn list(arguments: &Arguments, screen: Screen) -> Result<(), Exit> {
     let time = |at: Option<Timestamp>| at.map(|at| at.to_string()).unwrap_or_default();
     let columns = ["BREAKER", "STATE", "SINCE", "CODE", "UNTIL", "OPENED BY"];
     screen.list(&breakers, &columns, "no worker has a circuit breaker", |view| {
-        let (code, by) = (view.code.clone().unwrap_or_default(), view.opened_by.clone().unwrap_or_default());
+        let code = view.code.clone().unwrap_or_default();
+        let by = view.opened_by.clone().unwrap_or_default();
         vec![view.name.clone(), view.state.name().to_owned(), time(view.since), code, time(view.maintenance_until), by]
     })
 }

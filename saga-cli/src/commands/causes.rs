@@ -35,7 +35,8 @@ pub(super) async fn list(operator: &Operator, args: &CauseArgs, screen: Screen) 
 /// Describes a cause in one line.
 pub(super) fn describe(cause: &FailureCause, now: Timestamp) -> String {
     let FailureCause { saga, runs, .. } = cause;
-    let (step, error) = (cause.step.as_deref().unwrap_or_default(), cause.code.as_ref().unwrap_or(&cause.message));
+    let step = cause.step.as_deref().unwrap_or_default();
+    let error = cause.code.as_ref().unwrap_or(&cause.message);
     format!(
         "{step} in {} of {saga}, for {}: {}",
         run_count(runs),

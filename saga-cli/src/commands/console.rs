@@ -18,7 +18,8 @@ const SECRET_VARIABLE: &str = "SAGA_OIDC_CLIENT_SECRET";
 
 /// Serves the console until Ctrl-C is pressed.
 pub(super) async fn serve(arguments: &Arguments, command: &Console, screen: Screen) -> Result<(), Exit> {
-    let (listen, access) = (command.listen, arguments.access());
+    let listen = command.listen;
+    let access = arguments.access();
     let is_shared = command.people.is_some() || command.oidc.is_some() || command.proxy_login.is_some();
     if is_shared && access.is_limited() {
         let message = "`--only-tenant` and `--only-owner` limit only your own token: to limit other people, put `tenants` \
@@ -34,7 +35,7 @@ pub(super) async fn serve(arguments: &Arguments, command: &Console, screen: Scre
         command.people.as_ref().map(PeopleFile::open).transpose().map_err(|error| Exit::Usage(error.to_string()))?;
     let proxy_login = command.proxy_login.as_deref().map(|path| read_config(path, ProxyLogin::read)).transpose()?;
     let oidc = oidc(command).await?;
-    let own_token = (!is_shared).then(|| person(arguments, None, true)).transpose()?;
+    let own_token = if is_shared { None } else { Some(person(arguments, None, true)?) };
     let client = client(arguments).await?;
     let mut served = match (file, &own_token) {
         (Some(file), _) => ConsoleServer::from_file(client, file),
@@ -69,16 +70,16 @@ fn read_config<T>(path: &Path, read: impl FnOnce(&str) -> Result<T, LoginConfigE
 /// Reads the configuration of `--oidc`, and checks it against the provider.
 async fn oidc(command: &Console) -> Result<Option<Oidc>, Exit> {
     let Some(path) = &command.oidc else { return Ok(None) };
-    let secret =
-        match (&command.oidc_secret_file, std::env::var(SECRET_VARIABLE).ok().filter(|secret| !secret.is_empty())) {
-            (Some(file), None) => files::text(file)?,
-            (None, Some(secret)) => secret,
-            _ => {
-                let message =
-                    format!("expected the client secret in exactly one of `--oidc-secret-file` and {SECRET_VARIABLE}");
-                return Err(Exit::Usage(message));
-            }
-        };
+    let secret_in_environment = std::env::var(SECRET_VARIABLE).ok().filter(|secret| !secret.is_empty());
+    let secret = match (&command.oidc_secret_file, secret_in_environment) {
+        (Some(file), None) => files::text(file)?,
+        (None, Some(secret)) => secret,
+        _ => {
+            let message =
+                format!("expected the client secret in exactly one of `--oidc-secret-file` and {SECRET_VARIABLE}");
+            return Err(Exit::Usage(message));
+        }
+    };
     let oidc = read_config(path, |json| Oidc::read(json, secret.trim()))?;
     match oidc.discover().await {
         Ok(()) => {}
@@ -132,7 +133,8 @@ pub(super) fn token(arguments: &Arguments, command: &Token, screen: Screen) -> R
 }
 
 fn describe(Person { id, payloads, .. }: &Person, arguments: &Arguments) -> String {
-    let (role, access) = (arguments.role.name(), arguments.access());
+    let role = arguments.role.name();
+    let access = arguments.access();
     let may = if *payloads { "may" } else { "may not" };
     escape_controls(&format!("{id} has the role {role} ({access}), and {may} read inputs and results."))
 }

@@ -90,7 +90,8 @@ pub(super) async fn consequences(
 /// Returns a warning if the run is being cancelled. The text also appears in JSON output.
 pub(super) fn cancelled(run: &Status) -> Option<&'static str> {
     let is_cancelled = run.cancel_requested && !run.state.is_terminal();
-    is_cancelled.then_some("Somebody cancelled this run: any effect that exists after the decision will be undone.")
+    let warning = "Somebody cancelled this run: any effect that exists after the decision will be undone.";
+    if is_cancelled { Some(warning) } else { None }
 }
 
 /// Prints a warning, even with `--yes`, if a request in progress could make this mark untrue.
@@ -129,7 +130,9 @@ pub(super) async fn decide(
     reason: &str,
     screen: Screen,
 ) -> Result<(), Exit> {
-    let (run, review, action) = (view.run, view.review, decision.action());
+    let run = view.run;
+    let review = view.review;
+    let action = decision.action();
     let leaves_access = matches!(&decision, Decision::Escalate { owner } if !operator.access().allows_owner(owner));
     // Plan before reading what the prompt shows, so that a change in between makes the plan stale.
     let decide = OperatorAction::Decide { run, review, decision, seen: Some(view.length) };
@@ -138,7 +141,9 @@ pub(super) async fn decide(
     let (plan, plan_text) = consequences(operator, view, action).await?;
     let status = status_of(operator, run).await?;
     let cancelled = cancelled(&status);
-    let (name, key, wording) = (action.name().replace('_', " "), &view.key, text::decision(view, action, &status));
+    let name = action.name().replace('_', " ");
+    let key = &view.key;
+    let wording = text::decision(view, action, &status);
     let step = view.step.as_ref().map_or_else(String::new, |step| format!(" about `{step}`"));
     let run_name = operator.run_name(run).await?;
     request.intent = Intent::new(
@@ -150,20 +155,25 @@ pub(super) async fn decide(
         format!("{name} question {review} of run {run} ({key})"),
     );
     let two_people = view.offers.iter().any(|offer| offer.action == action && offer.two_people);
-    let notes =
-        [Some(wording.description), two_people.then_some("A second person must approve."), cancelled, Some(&plan_text)];
+    let mut notes: Vec<&str> = vec![wording.description];
+    if two_people {
+        notes.push("A second person must approve.");
+    }
+    notes.extend(cancelled);
+    notes.push(&plan_text);
     let confirm = match action {
         Action::Escalate => Confirm::No,
         action if is_sensitive(action) => Confirm::Typed(run_name),
         _ => Confirm::Yes,
     };
-    let request = request.confirmed(confirm, Vec::from_iter(notes.into_iter().flatten()).join("\n"));
+    let request = request.confirmed(confirm, notes.join("\n"));
     match request.submit(screen, DryRunDetails { two_people, preview: plan }).await {
         // Scripts written for 0.1.0 match on this text.
         Err(Exit::Refused(message)) if matches!(request.plan.refusal, Some(Refusal::InvalidInput(_))) => {
             Err(Exit::Refused(format!("{message}; the question is open as before")))
         }
-        // The run may no longer be visible, so its progress cannot be followed.
+        // The review went to an owner outside this user's access. The run may no longer be visible to them, so its
+        // progress cannot be followed.
         Ok(Some(outcome)) if leaves_access => print_answer(screen, &outcome.into()),
         outcome => print_outcome(operator, view, outcome?, screen).await,
     }

@@ -34,7 +34,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &DefinitionCommand, 
                 .collect();
             let names = ["SAGA", "VERSION", "FINGERPRINT", "OPEN RUNS", "WORKERS", "PAUSED"];
             screen.list(&rows, &names, "no worker has registered a saga yet", |row| {
-                let (open, workers) = (row.open.to_string(), row.workers.to_string());
+                let open = row.open.to_string();
+                let workers = row.workers.to_string();
                 let paused = row.paused.clone().unwrap_or_default();
                 vec![row.saga.clone(), row.version.to_string(), row.fingerprint.clone(), open, workers, paused]
             })

@@ -26,7 +26,8 @@ const BATCH_BYTES: usize = 32 << 20;
 
 pub(super) async fn export_open_runs(arguments: &Arguments, args: &Journal, screen: Screen) -> Result<(), Exit> {
     let operator = operator(arguments, true).await?;
-    let (saga, tenant) = (args.saga.clone(), args.tenant.clone());
+    let saga = args.saga.clone();
+    let tenant = args.tenant.clone();
     let filter = RunFilter { states: open_states(), saga, tenant, version: args.version, ..RunFilter::default() };
     // Reject a misspelled saga name: otherwise a replay test would pass with an empty export.
     if let Some(saga) = &args.saga
@@ -47,7 +48,8 @@ pub(super) async fn export_open_runs(arguments: &Arguments, args: &Journal, scre
         Ok(export) => export,
         Err(answer) => return Exit::check_answer(&answer),
     };
-    let (mut count, is_terminal) = (0, std::io::stdout().is_terminal());
+    let mut count = 0;
+    let is_terminal = std::io::stdout().is_terminal();
     while let runs = export.next(BATCH_RUNS).await?
         && !runs.is_empty()
     {
@@ -74,14 +76,17 @@ struct Imported {
 pub(super) async fn import(arguments: &Arguments, args: &Import, screen: Screen) -> Result<(), Exit> {
     reject_url(&args.into, "`--into`")?;
     args.files.iter().try_for_each(|file| reject_url(file, "an archive"))?;
-    let (files, into, principal) =
-        (archive_files::expand_paths(&args.files)?, args.into.display(), principal(arguments, true)?);
+    let files = archive_files::expand_paths(&args.files)?;
+    let into = args.into.display();
+    let principal = principal(arguments, true)?;
     // An existing file may be a live store, so its schema must not be migrated.
     let exists = std::fs::metadata(&args.into).is_ok_and(|file| file.len() > 0);
     let options = SqliteOptions::file(&args.into).readers(1);
-    let existing = exists.then(|| options.clone().existing().open()).transpose()?;
+    let existing = if exists { Some(options.clone().existing().open()?) } else { None };
     let mut refused = maintenance_refusal(arguments, "import runs");
-    if let (None, Some(store)) = (&refused, &existing) {
+    if refused.is_none()
+        && let Some(store) = &existing
+    {
         refused = store.import_refused().await?.map(|refused| format!("{into}: {refused}"));
     }
     if screen.dry_run {
@@ -121,7 +126,8 @@ async fn read_into(store: &SqliteStore, files: &[PathBuf], totals: &mut Imported
         let mut lines = archive_files::read(file)?;
         loop {
             let mut runs: Vec<ExportedRun> = Vec::new();
-            let (mut size, mut read) = (0, Ok(()));
+            let mut size = 0;
+            let mut read = Ok(());
             while runs.len() < BATCH_RUNS
                 && size < BATCH_BYTES
                 && let Some(run) = lines.next()

@@ -133,7 +133,8 @@ fn dry_run<T: Serialize>(
 
 /// Prints the flag for the next page if this page is full.
 fn print_next_page_hint(rows: usize, limit: u32, next: Option<impl Display>) {
-    if let Some(next) = next.filter(|_| rows >= limit.min(LONGEST_BATCH) as usize) {
+    let is_page_full = rows >= limit.min(LONGEST_BATCH) as usize;
+    if is_page_full && let Some(next) = next {
         eprintln!("there may be more: add `--after {next}`");
     }
 }

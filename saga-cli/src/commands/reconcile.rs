@@ -72,7 +72,8 @@ async fn open_reviews(
     command: &Reconcile,
     screen: Screen,
 ) -> Result<OpenedReviews, Exit> {
-    let (count, reason) = (reconciliation.summary().disputable(), &command.reason.text);
+    let count = reconciliation.summary().disputable();
+    let reason = &command.reason.text;
     // The checks do not depend on the finding, so planning one dispute is enough.
     let dispute = reconciliation.findings().flatten().find_map(|finding| {
         Some(OperatorAction::Dispute {
@@ -81,8 +82,10 @@ async fn open_reviews(
             message: finding.words,
         })
     });
-    let mut refused = reconciliation.mismatch().filter(|_| count > 0);
-    if let (None, Some(dispute)) = (&refused, dispute) {
+    let mut refused = if count > 0 { reconciliation.mismatch() } else { None };
+    if refused.is_none()
+        && let Some(dispute) = dispute
+    {
         refused = operator.plan(dispute).await?.check(reason).err().as_ref().map(explain);
     }
     if screen.dry_run {

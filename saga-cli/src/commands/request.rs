@@ -1,4 +1,7 @@
 //! The common flow of commands that make a change: plan, print a dry run or ask for confirmation, then apply.
+//!
+//! A *plan* tells what an action would do now, or why it would be refused. If the plan no longer holds when the user
+//! confirms it, the action is refused as stale.
 
 use super::{Intent, dry_run, print_answer};
 use crate::exit::Exit;

@@ -65,8 +65,12 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 reason: *review_reason,
                 assignee: assignee.clone(),
             };
-            let mut filter = tenant.iter().fold(filter.into(), ReviewQuery::tenant);
-            (filter.step, filter.code) = (failure.step.clone(), failure.code.condition());
+            let mut filter: ReviewQuery = filter.into();
+            if let Some(tenant) = tenant {
+                filter = filter.tenant(tenant);
+            }
+            filter.step = failure.step.clone();
+            filter.code = failure.code.condition();
             if *to_approve {
                 return super::approvals::list(&operator, filter, *limit, screen).await;
             }
@@ -97,7 +101,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let result = if is_offered { operator.expected_output(view.run, view.review).await? } else { None };
             let notes = operator.notes(&view).await?;
             let status = status_of(&operator, view.run).await?;
-            let cancelled = cancelled(&status).filter(|_| !view.offers.is_empty());
+            let cancelled = if view.offers.is_empty() { None } else { cancelled(&status) };
             let amount = operator.amounts_in_review(std::slice::from_ref(&view)).await?.into_values().next();
             let warning = operator.review_warning(&view).await?;
             let page = ReviewPage { view: &view, amount, cancelled, warning, result, form, notes };
@@ -129,7 +133,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
         }
         ReviewCommand::Resolve { selector, decision, result, reason } => {
             let result = result.as_deref().map(crate::files::inline_or_file).transpose()?;
-            let (corrects, decision) = (*decision == Resolution::Corrected, decision_of(*decision, result.as_deref())?);
+            let corrects = *decision == Resolution::Corrected;
+            let decision = decision_of(*decision, result.as_deref())?;
             let is_discrepancy = |view: &ReviewView| view.reason == Reason::Discrepancy;
             let view = if corrects {
                 find_review_where(&operator, selector, is_discrepancy).await?
@@ -157,8 +162,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             };
             let with = if view.reason == Reason::AnswerWanted { "with" } else { "with the result" };
             let output = proposed.output.as_ref().map_or_else(String::new, |output| format!(" {with} {output}"));
-            let (action, proposal_reason) =
-                (decision_name(&view, proposed.action).replace('_', " "), quoted(&proposed.why));
+            let action = decision_name(&view, proposed.action).replace('_', " ");
+            let proposal_reason = quoted(&proposed.why);
             let ReviewView { run, review, length, .. } = view;
             let by = &proposed.by;
             let intent = Intent::new(
@@ -323,14 +328,14 @@ pub(super) fn describe_review(view: &ReviewView, status: &Status, now: Timestamp
     fact(label, Some(status_first(&view.last.message)));
     fact("code", code);
     fact("reference", view.last.reference.clone());
-    fact(
-        "first error",
-        view.first
-            .as_ref()
-            .filter(|first| first.message != view.last.message)
-            .map(|first| status_first(&first.message)),
-    );
-    fact("escalated", (view.level > 0).then(|| format!("{}x", view.level)));
+    if let Some(first) = &view.first
+        && first.message != view.last.message
+    {
+        fact("first error", Some(status_first(&first.message)));
+    }
+    if view.level > 0 {
+        fact("escalated", Some(format!("{}x", view.level)));
+    }
     fact("assigned to", view.assignee.clone());
     fact("decided", view.decided.as_ref().map(ToString::to_string));
     if let Some(Proposed { action, by, at, why, output }) = &view.proposed {

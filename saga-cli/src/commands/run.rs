@@ -16,8 +16,8 @@ use saga_core::{KeyForm, Timestamp};
 use saga_operator::text::{age, audit_action, cancel_caveat, stall_reason, status_first, step_contract};
 
 pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen: Screen) -> Result<(), Exit> {
-    let (reader, writer) =
-        (async |payloads| reader(arguments, payloads).await, async || operator(arguments, false).await);
+    let reader = async |payloads| reader(arguments, payloads).await;
+    let writer = async || operator(arguments, false).await;
     match command {
         RunCommand::Input(command) => run_input::perform(arguments, command, screen).await,
         RunCommand::Control(command) => run_control::perform(arguments, command, screen).await,
@@ -123,12 +123,14 @@ async fn restart(
     reason: &str,
     screen: Screen,
 ) -> Result<(), Exit> {
-    let (run, input) = (find_run(operator, selector).await?, crate::files::inline_or_file(input)?);
+    let run = find_run(operator, selector).await?;
+    let input = crate::files::inline_or_file(input)?;
     let intent = Intent::new(
         format!("start a new run of the same saga as run {run}, with another input"),
         format!("start run {run} anew with another input"),
     );
-    let (restarts, status) = (operator.restarts(run).await?, operator.run(run, false).await?.status);
+    let restarts = operator.restarts(run).await?;
+    let status = operator.run(run, false).await?.status;
     let earlier: String = restarts
         .iter()
         .map(|restart| format!("{} started it again at {}, as run {}.\n", restart.by, restart.at, restart.run))
@@ -147,7 +149,11 @@ async fn restart(
     });
     let request = request.confirmed(Confirm::Yes, format!("{overlap_warning}{other_version}{earlier}"));
     // Restarting with the same input and no key is probably an accidental repeat, so require `--yes`.
-    if let Some(first) = repeated.filter(|_| request.refusal().is_none() && (screen.dry_run || !screen.yes)) {
+    let allows_repeat = screen.yes && !screen.dry_run;
+    if let Some(first) = repeated
+        && request.refusal().is_none()
+        && !allows_repeat
+    {
         let message = format!(
             "{} started it again with this input at {}, as run {}. To start another one, give it a key: `--new-key`",
             first.by, first.at, first.run
@@ -198,6 +204,7 @@ async fn describe_run(
     let status = &page.status;
     let mut readable = status.clone();
     readable.why = stall_reason(status);
+    // Omit the error if the reason for the stall already quotes it.
     readable.error.take_if(|error| readable.why.as_ref().is_some_and(|why| why.contains(error.as_str())));
     for text in [&mut readable.why, &mut readable.error].into_iter().flatten() {
         *text = status_first(&operator.with_run_name(text).await?);
@@ -234,7 +241,8 @@ async fn describe_run(
     for step in &page.steps {
         text.push_str(&describe_step(details, &name, step));
     }
-    if !payloads && (page.inputs.is_some() || page.published_state().is_some()) {
+    let has_payloads = || page.inputs.is_some() || page.published_state().is_some();
+    if !payloads && has_payloads() {
         text.push_str("\n[not shown]: add `--payloads` to see inputs and results\n");
     }
     for view in &page.questions {
@@ -258,8 +266,10 @@ fn describe_record(recorded: &Recorded) -> String {
 }
 
 fn describe_step(details: &RunDetails, run_name: &str, step: &StepPage) -> String {
-    let (status, view) = (&details.page.status, &step.view);
-    let (run, facts) = (status.run, details.step_facts.get(&view.call));
+    let status = &details.page.status;
+    let view = &step.view;
+    let run = status.run;
+    let facts = details.step_facts.get(&view.call);
     let contract = step.promise.as_ref().map_or_else(String::new, |contract| format!(" ({})", step_contract(contract)));
     let mut text = format!("\n{} {}: {}{contract}\n", view.call, view.step, view.state);
     if view.child.is_some() {

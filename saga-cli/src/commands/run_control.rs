@@ -29,7 +29,13 @@ pub(super) async fn perform(arguments: &Arguments, command: &ControlCommand, scr
             let run = find_run(&operator, selector).await?;
             let to = find_call(&operator, run, to).await?;
             if !withdraw {
-                let part = (*propose).then_some(Part::Proposer).or((*approve).then_some(Part::Approver));
+                let part = if *propose {
+                    Some(Part::Proposer)
+                } else if *approve {
+                    Some(Part::Approver)
+                } else {
+                    None
+                };
                 return rewind(&operator, run, to, part, &reason.text, screen).await;
             }
             (
@@ -92,14 +98,17 @@ async fn rewind(
     // Plan before the preview: if the run changes in between, the plan is stale and is refused.
     let action = OperatorAction::Rewind { run, to, seen: SeenRewind::default() };
     let mut request = Request::new(operator, action, reason, String::new()).await?;
-    let (preview, key) = (operator.preview_rewind(run, to).await?, operator.run(run, false).await?.status.key);
+    let preview = operator.preview_rewind(run, to).await?;
+    let key = operator.run(run, false).await?.status.key;
     let mismatch = match (part, &preview.proposed) {
         (Some(Part::Proposer), Some(proposal)) => Some(format!("{} has already proposed this rewind", proposal.by)),
         (Some(Part::Proposer), None) if !preview.two_people => Some("this rewind needs no second person".to_owned()),
         (Some(Part::Approver), None) => Some("nobody has proposed this rewind".to_owned()),
         _ => None,
     };
-    if let Some(mismatch) = mismatch.filter(|_| request.refusal().is_none()) {
+    if let Some(mismatch) = mismatch
+        && request.refusal().is_none()
+    {
         return Err(Exit::Refused(format!("refused: {mismatch}")));
     }
     request.intent = Intent::new(
@@ -120,7 +129,8 @@ async fn rewind(
             let proposal = quoted(&format!("{by} proposed this at {at}: {why}"));
             text.push_str(&format!("\n{proposal}\nYou are the second person, so the rewind is carried out."));
             // Scripts for earlier releases approve without `--approve`, so this can only warn.
-            if part.is_none() && screen.yes && !screen.dry_run && request.refusal().is_none() {
+            let skips_confirmation = screen.yes && !screen.dry_run;
+            if part.is_none() && skips_confirmation && request.refusal().is_none() {
                 print_message(&format!("warning: this approves a proposal: {proposal}"));
             }
         }

@@ -36,8 +36,11 @@ fn read_value(
     args: &ValueArgs,
     reason: &str,
 ) -> Result<(String, String), Exit> {
-    let (mut value, mut reason) = (String::new(), reason.to_owned());
-    if let Some(form) = form.filter(|_| operator.authorize(&action("")).is_ok()) {
+    let mut value = String::new();
+    let mut reason = reason.to_owned();
+    if let Some(form) = form
+        && operator.authorize(&action("")).is_ok()
+    {
         value = form::value(form, args)?.trim().to_owned();
         while form::is_interactive(args) && reason.trim().is_empty() {
             reason = prompt("\nReason, for the audit log: ")?;
@@ -139,10 +142,15 @@ async fn send(
 
 async fn start(operator: &Operator, args: &Start, screen: Screen) -> Result<(), Exit> {
     let form = operator.start_form(&args.saga, args.version).await?.ok();
-    let tenant = operator.only_tenant().filter(|_| args.tenant.is_empty()).unwrap_or(&args.tenant);
+    let tenant = match operator.only_tenant() {
+        Some(only_tenant) if args.tenant.is_empty() => only_tenant,
+        _ => &args.tenant,
+    };
     let new_start = |input: &str| {
         let mut start = NewStart::new(&args.saga, input);
-        (start.version, start.tenant, start.key) = (args.version, tenant.to_owned(), args.key.clone());
+        start.version = args.version;
+        start.tenant = tenant.to_owned();
+        start.key = args.key.clone();
         start.priority = args.priority;
         start
     };
@@ -150,7 +158,7 @@ async fn start(operator: &Operator, args: &Start, screen: Screen) -> Result<(), 
     let (value, reason) = read_value(operator, action, form.as_ref(), &args.value, &args.reason.text)?;
     let warnings = operator.start_warnings(&new_start(&value)).await?;
     let warnings = Vec::from_iter(warnings.iter().map(ToString::to_string));
-    // `--yes` skips the confirmation, which has the warnings.
+    // The warnings are normally part of the confirmation prompt. `--yes` skips that prompt, so print them here.
     if screen.yes && !screen.dry_run {
         warnings.iter().for_each(|warning| print_message(&format!("warning: {warning}")));
     }

@@ -34,7 +34,9 @@ pub(super) async fn list(
         runs.extend(next);
         if is_last || runs.len() >= page.limit as usize {
             print(operator, &runs, no_match(&query.filter), screen).await?;
-            print_next_page_hint(runs.len(), page.limit, runs.last().filter(|_| !is_last).map(|last| last.run));
+            if !is_last {
+                print_next_page_hint(runs.len(), page.limit, runs.last().map(|last| last.run));
+            }
             return Ok(());
         }
     }
@@ -50,8 +52,8 @@ struct StateCount {
 }
 
 pub(super) async fn count(operator: &Operator, query: RunQuery, screen: Screen) -> Result<(), Exit> {
-    let (counts, retrying) =
-        (operator.count_listed(query.clone()).await?, operator.count_retrying(query.clone()).await?);
+    let counts = operator.count_listed(query.clone()).await?;
+    let retrying = operator.count_retrying(query.clone()).await?;
     let retrying_in =
         |state: ListedState| retrying.iter().find(|(stored, _)| state == (*stored).into()).map(|(_, runs)| *runs);
     let rows = Vec::from_iter(counts.into_iter().map(|(state, runs)| StateCount {
@@ -88,7 +90,8 @@ pub(super) async fn print(operator: &Operator, runs: &[Status], empty: &str, scr
     if screen.format == Format::Csv {
         return print_table(operator.run_table(runs, &FIRST_COLUMNS).await?);
     }
-    let (now, mut amounts) = (operator.client().now().await?, operator.amounts_of(runs).await?);
+    let now = operator.client().now().await?;
+    let mut amounts = operator.amounts_of(runs).await?;
     let has_amounts = !amounts.is_empty();
     let run_names = operator.run_names(runs.iter().map(|run| run.key.as_str()).collect()).await?;
     let mut child_errors = operator.child_errors(runs).await?;
@@ -101,8 +104,11 @@ pub(super) async fn print(operator: &Operator, runs: &[Status], empty: &str, scr
         restarted_as: restarts.get(&status.run).copied(),
     };
     let rows: Vec<Listed<'_>> = runs.iter().map(listed).collect();
-    let names = ["RUN", "SAGA", "KEY", "STATE", "AGE"].into_iter().chain(has_amounts.then_some("AMOUNT"));
-    let names: Vec<&str> = names.chain(["DETAILS"]).collect();
+    let mut names = vec!["RUN", "SAGA", "KEY", "STATE", "AGE"];
+    if has_amounts {
+        names.push("AMOUNT");
+    }
+    names.push("DETAILS");
     screen.list(&rows, &names, empty, |row| table_cells(row, has_amounts, now))
 }
 
@@ -119,7 +125,9 @@ fn table_cells(
         format!("{}{}", status.listed_state(), if status.retrying.is_empty() { restarted } else { " (retrying)" }),
         age(now, status.created),
     ];
-    cells.extend(has_amounts.then(|| amounts.to_string()));
+    if has_amounts {
+        cells.push(amounts.to_string());
+    }
     let details = child_error.clone().or_else(|| stall_or_error(status)).unwrap_or_default();
     cells.push(one_line(&status_first(&details), 160));
     cells

@@ -13,7 +13,8 @@ use saga_operator::text::{NOT_STOPPED_YET, RESTART, TAKE_OVER};
 
 /// Decides the review that offers a retry, or else ends the run's backoffs.
 pub(super) async fn retry(operator: &Operator, args: &RunAction, screen: Screen) -> Result<(), Exit> {
-    let (run, reason) = (find_run(operator, &args.run).await?, &args.reason.text);
+    let run = find_run(operator, &args.run).await?;
+    let reason = &args.reason.text;
     let selector = ReviewSelector { run: args.run.clone(), number: None };
     let now =
         async || Request::new(operator, OperatorAction::RetryNow { run }, reason, format!("retry run {run} now")).await;
@@ -36,7 +37,8 @@ pub(super) async fn retry(operator: &Operator, args: &RunAction, screen: Screen)
 /// Succeeds only if the run has stopped, so that a script cannot act by hand while the engine still retries.
 pub(super) async fn take_over(operator: &Operator, args: &RunAction, screen: Screen) -> Result<(), Exit> {
     let run = find_run(operator, &args.run).await?;
-    let (action, intent) = (OperatorAction::TakeOver { run }, format!("take over run {run}"));
+    let action = OperatorAction::TakeOver { run };
+    let intent = format!("take over run {run}");
     let request = Request::new(operator, action, &args.reason.text, intent).await?.confirmed(Confirm::Yes, TAKE_OVER);
     if request.submit(screen, ()).await?.is_none() {
         return Ok(());
@@ -62,8 +64,8 @@ pub(super) async fn restart(
     screen: Screen,
 ) -> Result<(), Exit> {
     let run = find_run(operator, &args.run).await?;
-    let (action, intent) =
-        (OperatorAction::RestartWithStoredInput { run, key }, format!("restart run {run} with its stored input"));
+    let action = OperatorAction::RestartWithStoredInput { run, key };
+    let intent = format!("restart run {run} with its stored input");
     let request = Request::new(operator, action, &args.reason.text, intent).await?;
     let version = request.plan.details.version.map(|version| format!("The new run uses v{version}. "));
     request.confirmed(Confirm::Yes, version.unwrap_or_default() + RESTART).run(screen).await

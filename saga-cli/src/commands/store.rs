@@ -59,7 +59,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &StoreCommand, scree
 /// Returns the migration script in the dialect of the store. Without a store, that is PostgreSQL's.
 fn migrations(arguments: &Arguments) -> Result<String, Exit> {
     let has_store = arguments.store.as_ref().is_some_and(|store| !store.is_empty()) || arguments.shards.is_some();
-    match has_store.then(|| StoreAddress::of(arguments)).transpose()?.map(|address| address.servers()) {
+    let servers = if has_store { Some(StoreAddress::of(arguments)?.servers()) } else { None };
+    match servers {
         Some(Servers { mysql: true, postgres: true }) => {
             Err(Exit::Usage("the table has PostgreSQL and MySQL shards: add `--shard NAME`".to_owned()))
         }
@@ -99,7 +100,8 @@ async fn backup(arguments: &Arguments, file: &Path, screen: Screen) -> Result<()
     if screen.dry_run {
         return dry_run(screen, refused, &format!("copy {store} into {}", file.display()).into(), (), "");
     }
-    // A backup before a migration, or of a damaged store, must work although this release cannot write to that store.
+    // This release cannot write to a store that is damaged or not migrated yet, but a backup of it must still work. A
+    // failure to write the audit record is therefore only a warning.
     let audited = async {
         let reader = reader(arguments, false).await?;
         let record = AuditRecord {
@@ -251,19 +253,23 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
         }
         text
     })?;
+    verdict(&report)
+}
+
+/// Fails if the report has anything that needs attention.
+fn verdict(report: &HealthReport) -> Result<(), Exit> {
     if !report.recoveries.is_empty() {
         return Err(Exit::Partial("the store needs attention: see `saga recovery show`".to_owned()));
     }
     if report.dead_letters > 0 || !report.warnings.is_empty() {
         return Err(Exit::Partial("the store needs attention: see the last lines of the report".to_owned()));
     }
-    if report.open_reviews == 0 && report.quarantined.is_empty() && report.runs_without_worker == 0 {
-        return Ok(());
-    }
     let hint = if report.open_reviews > 0 || !report.quarantined.is_empty() {
         "see `saga review list`"
-    } else {
+    } else if report.runs_without_worker > 0 {
         "start a worker that registers those sagas"
+    } else {
+        return Ok(());
     };
     Err(Exit::Partial(format!("the store needs attention: {hint}")))
 }
@@ -284,7 +290,8 @@ async fn keys(arguments: &Arguments, args: &Keys, screen: Screen) -> Result<(), 
         period.zip(derives).ok_or_else(|| differ("give both `--remember-for` and `--derive-run-ids`"))?;
     let new = KeyPolicy::default().remember_for(period).derive_run_ids(derives);
     let notes = format!("Before: {}\nAfter: {}", key_policy(old), key_policy(Some(new)));
-    let (action, intent) = (OperatorAction::SetKeyPolicy(new), "change the key policy".to_owned());
+    let action = OperatorAction::SetKeyPolicy(new);
+    let intent = "change the key policy".to_owned();
     Request::new(&operator, action, &args.reason.text, intent).await?.confirmed(Confirm::Yes, notes).run(screen).await
 }
 
@@ -297,11 +304,12 @@ async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: S
     };
     let count = operator.total(ended_before(before)).await?;
     let mut keys = ", and their keys with them";
-    // The purge itself needs no privilege to read registers.
+    // Reading the key policy needs a database privilege that the purge itself does not, so an error is ignored.
     if let Ok(policy) = operator.key_policy().await
         && policy != Some(KeyPolicy::default())
     {
-        (keys, request.notes) = ("", key_policy(policy));
+        keys = "";
+        request.notes = key_policy(policy);
     }
     request.intent = Intent::counting("remove", count, "run", &format!(" that ended before {before}{keys}"));
     request.confirm = Confirm::Typed(count.to_string());

@@ -43,7 +43,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &RecoveryCommand, sc
 }
 
 async fn show(operator: &Operator, screen: Screen) -> Result<(), Exit> {
-    let (recoveries, changes) = (operator.recoveries().await?, operator.server_changes().await?);
+    let recoveries = operator.recoveries().await?;
+    let changes = operator.server_changes().await?;
     screen.one(&json!({ "recoveries": recoveries, "server_changes": changes }), || {
         let parts = Vec::from_iter(changes.iter().cloned().chain(recoveries.iter().map(describe)));
         if parts.is_empty() { "the store has had no recovery".to_owned() } else { parts.join("\n\n") }
@@ -53,7 +54,8 @@ async fn show(operator: &Operator, screen: Screen) -> Result<(), Exit> {
 async fn list_unguarded(operator: &Operator, screen: Screen) -> Result<(), Exit> {
     let columns = ["RUN", "SAGA", "KEY", "STATE", "CREATED", "UPDATED"];
     screen.list(&operator.unguarded_runs().await?, &columns, "no run is unguarded", |run| {
-        let (key, state) = (screen.cell(&run.key, 60), run.state.name().to_owned());
+        let key = screen.cell(&run.key, 60);
+        let state = run.state.name().to_owned();
         vec![run.run.to_string(), run.saga.clone(), key, state, run.created.to_string(), run.updated.to_string()]
     })
 }
@@ -62,13 +64,15 @@ async fn list_unguarded(operator: &Operator, screen: Screen) -> Result<(), Exit>
 pub(super) fn summary(recovery: &RecoveryView) -> String {
     let RecoveryView { shard, since, until, open_runs, waiting_runs, reviews, .. } = recovery;
     let subject = shard.as_ref().map_or_else(|| "the store".to_owned(), |name| format!("the shard {name}"));
-    let (runs, reviews) = (counted(open_runs, "open run"), counted(reviews.values().sum::<u64>(), "review"));
+    let runs = counted(open_runs, "open run");
+    let reviews = counted(reviews.values().sum::<u64>(), "review");
     format!("{subject} lost commits from {since} to {until}: {runs}, {waiting_runs} waiting, {reviews}")
 }
 
 fn describe(recovery: &RecoveryView) -> String {
     let RecoveryView { since, until, open_runs, waiting_runs, .. } = recovery;
-    let (saga, mut lines) = (recovery_command(recovery), Vec::new());
+    let saga = recovery_command(recovery);
+    let mut lines = Vec::new();
     let mut fact = |name: &str, value: String| lines.push(format!("{name:<19}{value}"));
     recovery.shard.iter().for_each(|name| fact("shard", name.clone()));
     fact("recovery", recovery.finished.map_or_else(|| "open".to_owned(), |at| format!("finished at {at}")));
@@ -89,7 +93,9 @@ fn describe(recovery: &RecoveryView) -> String {
         }
     }
     let steps = recovery_steps(recovery);
-    lines.extend((!steps.is_empty()).then(|| "\nNext steps:".to_owned()));
+    if !steps.is_empty() {
+        lines.push("\nNext steps:".to_owned());
+    }
     lines.extend(steps.iter().zip(1..).map(|(step, number)| format!("{number}. {step}")));
     lines.join("\n")
 }

@@ -64,7 +64,7 @@ fn csv_row(
         .and_then(|effect| effect.amount.as_ref())
         .map(|amount| Money::new(amount.units.into(), &amount.currency));
     // Sums in several currencies do not fit one cell.
-    let sum = sums.first().filter(|_| sums.len() == 1);
+    let sum = if sums.len() == 1 { sums.first() } else { None };
     let mut sources: Vec<&str> = places.iter().filter_map(|place| place.source.as_deref()).collect();
     sources.dedup();
     vec![
@@ -92,7 +92,8 @@ pub(super) fn csv(reconciliation: &Reconciliation, with_matched: bool) -> Result
         let Finding { kind, key, effect, places, statement, words, .. } = finding?;
         Ok(csv_row(kind.words(), &key, effect.as_ref(), &places, &statement, &words))
     });
-    let matched = with_matched.then(|| reconciliation.matched()).into_iter().flatten().map(|matched| {
+    let matched = if with_matched { Some(reconciliation.matched()) } else { None };
+    let matched = matched.into_iter().flatten().map(|matched| {
         let Matched { place, amount, effect, .. } = matched?;
         Ok(csv_row("matched", &effect.key, Some(&effect), &[place], amount.as_slice(), ""))
     });
@@ -127,9 +128,12 @@ pub(super) fn json(
     if screen.format == Format::Jsonl {
         write_lines(&mut out, "finding", reconciliation.findings())?;
         write_lines(&mut out, "passed_over", reconciliation.passed_over())?;
-        write_lines(&mut out, "matched", with_matched.then(|| reconciliation.matched()).into_iter().flatten())?;
+        if with_matched {
+            write_lines(&mut out, "matched", reconciliation.matched())?;
+        }
         write_lines(&mut out, "summary", [Ok(overview)].into_iter())?;
     } else {
+        // Leave the object open, so that the lists can be streamed into it as further fields.
         let overview = to_json(&overview)?;
         write!(out, "{}", overview.strip_suffix('}').unwrap_or(&overview))?;
         write_field(&mut out, "findings", reconciliation.findings())?;

@@ -8,7 +8,8 @@ use saga_reconcile::{Options, Question, Setting};
 ///
 /// `prefix` is the file's name, for messages.
 pub(super) fn settle(prefix: &str, question: &Question, options: &mut Options) -> Result<(), Exit> {
-    let (flag, text) = (question.setting.flag(), one_line(&format!("{prefix}{}", question.text), 600));
+    let flag = question.setting.flag();
+    let text = one_line(&format!("{prefix}{}", question.text), 600);
     let example = match question.setting {
         Setting::Currency => "EUR",
         Setting::DateZone => "America/Chicago",
@@ -42,9 +43,10 @@ pub(super) fn settle(prefix: &str, question: &Question, options: &mut Options) -
         }
         let chosen =
             question.choices.iter().find(|(answer, _)| one_line(answer, 200).to_lowercase() == input.to_lowercase());
-        let Some(answer) = chosen.map(|(answer, _)| answer.as_str()).or(question.choices.is_empty().then_some(input))
-        else {
-            continue;
+        let answer = match chosen {
+            Some((answer, _)) => answer.as_str(),
+            None if question.choices.is_empty() => input,
+            None => continue,
         };
         match options.set(question.setting, answer) {
             Ok(()) => {

@@ -8,7 +8,8 @@ use saga_operator::text::counted;
 use saga_reconcile::{Decimal, Finding, Layout, Money, Place, Reconciliation, Summary};
 
 pub(super) fn print(screen: Screen, reconciliation: &Reconciliation, command: &Reconcile) -> Result<(), Exit> {
-    let (summary, limit) = (reconciliation.summary(), command.limit as usize);
+    let summary = reconciliation.summary();
+    let limit = command.limit as usize;
     let Layout { from, to, time_zone, .. } = &summary.layout;
     let tenant = summary.tenant.as_ref().map(|tenant| format!(" of tenant `{tenant}`")).unwrap_or_default();
     let print_line = |text: &str| screen.print(&one_line(text, 1_000));
@@ -33,7 +34,8 @@ pub(super) fn print(screen: Screen, reconciliation: &Reconciliation, command: &R
             if count > limit as u64 { format!(", the first {limit}; `--output jsonl` has all") } else { String::new() };
         screen.print(&format!("\n{name} ({count}{part})"))
     };
-    let (mut findings, mut skip) = (reconciliation.findings(), 0);
+    let mut findings = reconciliation.findings();
+    let mut skip = 0;
     for (kind, count) in &summary.counts {
         heading(kind.words(), *count)?;
         let shown: Vec<Finding> =
@@ -72,7 +74,8 @@ fn describe_finding(finding: &Finding) -> String {
     };
     // A run without a key uses its ID as the key. Omit that ID, because the effect key already contains it.
     let about = match &finding.effect {
-        Some(effect) => Some(format!("run {}", effect.run_key)).filter(|_| effect.run_key != effect.run.to_string()),
+        Some(effect) if effect.run_key == effect.run.to_string() => None,
+        Some(effect) => Some(format!("run {}", effect.run_key)),
         None => finding.statement.first().map(Money::to_string),
     };
     let names: Vec<String> = place.into_iter().chain(about).chain([finding.key.clone()]).collect();
@@ -81,6 +84,7 @@ fn describe_finding(finding: &Finding) -> String {
 
 fn describe_layout(layout: &Layout) -> String {
     let named = |label: &str, name: Option<&String>| name.map(|name| format!("{label} `{name}`"));
+    let note_if = |applies: bool, note: &str| if applies { Some(note.to_owned()) } else { None };
     let parts = [
         Some(layout.format.clone()),
         layout.profile.clone(),
@@ -88,11 +92,11 @@ fn describe_layout(layout: &Layout) -> String {
         named("separator", layout.separator.as_ref()),
         named("sheet", layout.sheet.as_ref()),
         layout.header_line.map(|line| format!("header in line {line}")),
-        layout.amount_column.is_none().then(|| "no amounts".to_owned()),
-        layout.negative.then(|| "effects are negative".to_owned()),
+        note_if(layout.amount_column.is_none(), "no amounts"),
+        note_if(layout.negative, "effects are negative"),
         layout.decimal.map(|mark| if mark == Decimal::Comma { "decimal comma" } else { "decimal point" }.to_owned()),
         layout.date_order.map(|order| format!("dates as {}", order.name())),
-        layout.minor_units.then(|| "amounts in the smallest unit".to_owned()),
+        note_if(layout.minor_units, "amounts in the smallest unit"),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
