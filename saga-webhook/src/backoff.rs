@@ -28,7 +28,10 @@ impl Backoff {
             State::Ready => None,
             State::Until(at) => {
                 let left = at.saturating_duration_since(Instant::now());
-                (!left.is_zero()).then(|| format!("the webhook's Retry-After has {} seconds left", left.as_secs() + 1))
+                if left.is_zero() {
+                    return None;
+                }
+                Some(format!("the webhook's Retry-After has {} seconds left", left.as_secs() + 1))
             }
             State::Gone => Some(
                 "the webhook responded with 410 Gone and is disabled: restart the engine with another URL to notify \
@@ -48,7 +51,8 @@ impl Backoff {
             (_, Some(delay)) => State::Until(Instant::now() + delay.min(MAX_DELAY)),
             _ => return,
         };
-        // Responses to concurrent requests arrive in any order.
+        // Responses to concurrent requests arrive in any order, so keep the strongest request. For example, a late
+        // `Retry-After` must not replace `410 Gone`.
         let mut current = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         *current = state.max(*current);
     }

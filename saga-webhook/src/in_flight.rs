@@ -9,7 +9,8 @@ pub(crate) struct InFlight(Mutex<Vec<Weak<str>>>);
 impl InFlight {
     /// Marks a request as in flight until the returned guard is dropped.
     pub(crate) fn begin(&self, key: &str) -> Arc<str> {
-        let (guard, mut keys) = (Arc::from(key), self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let guard = Arc::from(key);
+        let mut keys = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         keys.retain(|key| key.strong_count() > 0);
         keys.push(Arc::downgrade(&guard));
         guard

@@ -214,11 +214,15 @@ impl Webhook {
         if let Some(reason) = self.backoff.refusal() {
             return Err(reason.into());
         }
-        let (agent, Post { body, headers }) = (self.agent.clone(), post);
+        let agent = self.agent.clone();
+        let Post { body, headers } = post;
         let posting = tokio::task::spawn_blocking(move || {
             let _guard = guard;
-            let request = agent.post(&*url).header("content-type", "application/json");
-            headers.into_iter().fold(request, |request, (name, value)| request.header(name, value)).send(body)
+            let mut request = agent.post(&*url).header("content-type", "application/json");
+            for (name, value) in headers {
+                request = request.header(name, value);
+            }
+            request.send(body)
         });
         // The errors omit the URL, because they are logged and it may contain a token.
         match posting.await? {
@@ -261,7 +265,8 @@ impl Notifier for Webhook {
 
 impl IncidentNotifier for Webhook {
     async fn notify_incident(&self, incident: &Incident) -> Result<(), NotifyError> {
-        // A pager has one alert for the whole incident. Other receivers must not take a later notice for a duplicate.
+        // An incident can have several notices. For PagerDuty and Jira they share one key, so that they update and then
+        // close one alert. Other receivers get a new key each time, or they would drop an update as a duplicate.
         let key = match (self.resolves(), incident.ended) {
             (true, Some(_)) => return self.close_alert(&incident.id).await,
             (true, None) => incident.id.clone(),

@@ -74,7 +74,9 @@ pub(crate) fn of_incident(incident: &Incident) -> Message<'_, Value> {
             )
         }
         IncidentCause::Reviews { saga, step, reason, .. } => {
-            (data["saga"], data["step"], data["reason"]) = (json!(saga), json!(step), json!(reason.name()));
+            data["saga"] = json!(saga);
+            data["step"] = json!(step);
+            data["reason"] = json!(reason.name());
             let step = step.as_ref().map(|step| format!(" at its step {step}")).unwrap_or_default();
             let needs = if ended.is_some() { "no longer needs" } else { "needs" };
             let subject = format!("{saga} {needs} a decision for {count}{step}: {}", reason.name().replace('_', " "));
@@ -82,8 +84,10 @@ pub(crate) fn of_incident(incident: &Incident) -> Message<'_, Value> {
         }
         IncidentCause::KeepsFailing { saga, step, phase, .. } => {
             let reason = Reason::KeepsFailing.name();
-            (data["saga"], data["step"]) = (json!(saga), json!(step));
-            (data["reason"], data["phase"]) = (json!(reason), json!(phase));
+            data["saga"] = json!(saga);
+            data["step"] = json!(step);
+            data["reason"] = json!(reason);
+            data["phase"] = json!(phase);
             let what = if *phase == Phase::Undo { "the undo of its step" } else { "its step" };
             let subject = match ended {
                 None => format!("{saga} keeps failing at {what} {step}, and is retrying {count}"),
@@ -92,10 +96,12 @@ pub(crate) fn of_incident(incident: &Incident) -> Message<'_, Value> {
             (saga.as_str(), reason, subject, "saga run list --state retrying")
         }
         IncidentCause::Recovery { lost, .. } => {
-            let (since, until) = (lost.since.to_string(), lost.until.to_string());
+            let since = lost.since.to_string();
+            let until = lost.until.to_string();
             let state = if ended.is_some() { "is finished, or a later one replaces it" } else { "needs an operator" };
             let subject = format!("the store lost commits between {since} and {until}, and the recovery {state}");
-            (data["lost_since"], data["lost_until"]) = (since.into(), until.into());
+            data["lost_since"] = since.into();
+            data["lost_until"] = until.into();
             ("typed-sagas", "recovery", subject, "saga recovery show")
         }
         IncidentCause::ServerChange => {
@@ -113,7 +119,8 @@ pub(crate) fn of_incident(incident: &Incident) -> Message<'_, Value> {
     let mut lines = vec![ended.map_or_else(|| format!("Since {since}"), |ended| format!("From {since} to {ended}"))];
     lines.extend(code.as_ref().map(|code| describe_code(code, class == Reason::Discrepancy.name())));
     lines.push(format!("Details: {}", link.as_deref().unwrap_or(command)));
-    let (at, title) = (ended.unwrap_or(*since), format!("{prefix}{owner}: {subject}"));
+    let at = ended.unwrap_or(*since);
+    let title = format!("{prefix}{owner}: {subject}");
     Message { kind, at, urgency, title, lines, source, class, entity: source.to_owned(), data }
 }
 
@@ -186,7 +193,7 @@ fn describe_discrepancy(code: &str) -> String {
         (Discrepancy::OnlyHere, "The remote service does not have an effect that is confirmed here"),
         (Discrepancy::AmountDiffers, "The remote service has a different amount, or has the effect more than once"),
     ];
-    let text = known.into_iter().find_map(|(kind, text)| (kind.name() == code).then_some(text));
+    let text = known.into_iter().find(|(kind, _)| kind.name() == code).map(|(_, text)| text);
     let text = text.or(match code {
         "once_key_changed" => Some("A deploy has changed a `once` key, so effects may be repeated"),
         "unreadable_signal" => Some("A program has sent an invalid signal, and the run continues without it"),

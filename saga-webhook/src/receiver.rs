@@ -139,7 +139,11 @@ impl Receiver {
             return Err(Receipt::TooLarge(self.largest_body).into());
         }
         self.signatures.check(header, body, SystemTime::now()).map_err(Receipt::Unsigned)?;
-        Ok((self.read)(body).map_err(Receipt::Unreadable)?.ok_or(Receipt::Ignored)?)
+        match (self.read)(body) {
+            Ok(Some(report)) => Ok(report),
+            Ok(None) => Err(Receipt::Ignored.into()),
+            Err(error) => Err(Receipt::Unreadable(error).into()),
+        }
     }
 
     /// Logs a receipt. Unsigned requests are not audited, because anyone can send them and audit records are permanent.

@@ -19,6 +19,38 @@ enum Scheme {
     Adyen,
 }
 
+/// The content of a request's signature headers, before it is verified.
+struct SignedHeaders {
+    /// The text that precedes the body in the signed message.
+    prefix: String,
+    /// The time of signing, in seconds since 1970.
+    at: u64,
+    signatures: Vec<Vec<u8>>,
+}
+
+impl SignedHeaders {
+    fn stripe<'a>(header: impl Fn(&str) -> Option<&'a str>) -> Result<SignedHeaders, SignatureError> {
+        let parts = header(STRIPE).unwrap_or_default().split(',').map(str::trim);
+        let malformed = SignatureError::Header { name: STRIPE, expected: "t=<seconds>,v1=<hex>" };
+        let at: u64 = parts.clone().find_map(|part| part.strip_prefix("t=")?.parse().ok()).ok_or(malformed)?;
+        // Other versions are ignored, to prevent a downgrade attack.
+        let signatures = parts.filter_map(|part| hex::decode(part.strip_prefix("v1=")?).ok()).collect();
+        Ok(SignedHeaders { prefix: format!("{at}."), at, signatures })
+    }
+
+    fn standard<'a>(header: impl Fn(&str) -> Option<&'a str>) -> Result<SignedHeaders, SignatureError> {
+        let required = |name, expected| header(name).ok_or(SignatureError::Header { name, expected });
+        // The name of the signature header determines which set of names the request uses.
+        let [id_name, timestamp_name, signature_name] =
+            [STANDARD, SVIX].into_iter().find(|[.., name]| header(name).is_some()).unwrap_or(STANDARD);
+        let id = required(id_name, "the ID of the message")?;
+        let malformed = SignatureError::Header { name: timestamp_name, expected: "seconds since 1970" };
+        let at: u64 = header(timestamp_name).and_then(|at| at.parse().ok()).ok_or(malformed)?;
+        let signatures = signature::parse_header(required(signature_name, "v1,<Base64>")?);
+        Ok(SignedHeaders { prefix: format!("{id}.{at}."), at, signatures })
+    }
+}
+
 /// A provider's signature scheme and secrets.
 ///
 /// Pass several secrets during a rotation: a request is accepted if any of its signatures matches any secret.
@@ -108,30 +140,15 @@ impl Signatures {
         body: &[u8],
         now: SystemTime,
     ) -> Result<(), SignatureError> {
-        let (prefix, at, given) = match self.scheme {
+        let signed = match self.scheme {
             Scheme::Adyen => return adyen::check(&self.keys, body),
-            Scheme::Stripe => {
-                let parts = header(STRIPE).unwrap_or_default().split(',').map(str::trim);
-                let malformed = SignatureError::Header { name: STRIPE, expected: "t=<seconds>,v1=<hex>" };
-                let at = parts.clone().find_map(|part| part.strip_prefix("t=")?.parse().ok()).ok_or(malformed)?;
-                // Other versions are ignored, to prevent a downgrade attack.
-                let given = parts.filter_map(|part| hex::decode(part.strip_prefix("v1=")?).ok());
-                (format!("{at}."), at, given.collect())
-            }
-            Scheme::Standard => {
-                let required = |name, expected| header(name).ok_or(SignatureError::Header { name, expected });
-                let [id, timestamp, signatures] =
-                    [STANDARD, SVIX].into_iter().find(|[.., name]| header(name).is_some()).unwrap_or(STANDARD);
-                let id = required(id, "the ID of the message")?;
-                let malformed = SignatureError::Header { name: timestamp, expected: "seconds since 1970" };
-                let at: u64 = header(timestamp).and_then(|at| at.parse().ok()).ok_or(malformed)?;
-                (format!("{id}.{at}."), at, signature::parse_header(required(signatures, "v1,<Base64>")?))
-            }
+            Scheme::Stripe => SignedHeaders::stripe(header)?,
+            Scheme::Standard => SignedHeaders::standard(header)?,
         };
-        if !self.keys.iter().any(|key| matches_any(&mac(key, &prefix, body), &given)) {
+        if !self.keys.iter().any(|key| matches_any(&mac(key, &signed.prefix, body), &signed.signatures)) {
             return Err(SignatureError::Mismatch);
         }
-        if epoch_seconds(now).abs_diff(at) > self.tolerance.as_secs() {
+        if epoch_seconds(now).abs_diff(signed.at) > self.tolerance.as_secs() {
             return Err(SignatureError::Time(self.tolerance));
         }
         Ok(())
@@ -141,7 +158,8 @@ impl Signatures {
     /// simulate the provider in tests. Stripe's scheme ignores `id`. Adyen's has no headers, and needs
     /// [`sign_body`](Self::sign_body).
     pub fn sign(&self, id: &str, body: &[u8], now: SystemTime) -> Vec<(&'static str, String)> {
-        let (at, keys) = (epoch_seconds(now), self.keys.iter());
+        let at = epoch_seconds(now);
+        let keys = self.keys.iter();
         match self.scheme {
             Scheme::Stripe => {
                 let signed = keys.map(|key| hex::encode(mac(key, &format!("{at}."), body).finalize().into_bytes()));
