@@ -5,7 +5,7 @@
 //!
 //! An *orphan* is an open child of an abandoned run. A pause of its family does not reach it by itself.
 
-use super::execution::{ActionResult, Execution, Stop};
+use super::execution::{ActionResult, Execution, Stop, Written, completed_at};
 use super::orphans::with_orphans;
 use super::plan::ActionOutcome;
 use crate::{Effect, Operator, Refusal, Reported};
@@ -23,6 +23,7 @@ use std::collections::BTreeSet;
 /// The maximum number of tries to open a review about an unknown call, if concurrent reports keep taking its number.
 const MAX_TRIES: u32 = 5;
 
+/// A difference between the journal and a remote service about the effect of one call.
 struct Finding {
     call: CallNumber,
     kind: Discrepancy,
@@ -34,6 +35,31 @@ struct Finding {
 impl Finding {
     fn is_subject_of(&self, review: &ReviewRow) -> bool {
         review.call == Some(self.call) && review.last.code.as_deref() == Some(self.kind.name())
+    }
+
+    /// Returns the number of the review for this finding, and that review if it exists already. `all` are the run's
+    /// discrepancy reviews. `has_recurred` gets those about this finding, and is asked only if the latest is settled.
+    fn choose_review<'a>(
+        &self,
+        all: &'a [ReviewRow],
+        has_recurred: impl Fn(&[&ReviewRow]) -> bool,
+    ) -> (u32, Option<&'a ReviewRow>) {
+        let earlier: Vec<&ReviewRow> = all.iter().filter(|review| self.is_subject_of(review)).collect();
+        let Some(latest) = earlier.iter().copied().max_by_key(|review| review.review) else {
+            return (self.kind.review(self.call), None);
+        };
+        if latest.settled.is_some() && has_recurred(&earlier) {
+            return (ReviewKind::number_for_recurrence(all.iter().map(|review| review.review)), None);
+        }
+        (latest.review, Some(latest))
+    }
+}
+
+/// Returns the refusal to open a review that exists already. It names the decision, if the review is settled.
+fn already_reviewed(review: &ReviewRow) -> Refusal {
+    match review.settled.clone() {
+        Some((what, by, at)) => Refusal::AlreadyDone { by, at, what },
+        None => Refusal::AlreadyDone { by: "somebody".to_owned(), at: review.opened, what: "a review".to_owned() },
     }
 }
 
@@ -69,8 +95,12 @@ impl Operator {
         // If the times do not tell, new evidence alone is enough.
         let is_new_event = |earlier: &[&ReviewRow]| {
             let is_known = evidence.is_some() && earlier.iter().any(|review| review.last.reference == *evidence);
-            let settled = earlier.iter().filter_map(|review| Some(review.settled.as_ref()?.2)).max();
-            !is_known && settled.and_then(|settled| report.is_after(settled)).unwrap_or(evidence.is_some())
+            if is_known {
+                return false;
+            }
+            let settled_at = earlier.iter().filter_map(|review| review.settled.as_ref()).map(|(_, _, at)| *at).max();
+            let follows_settlement = settled_at.and_then(|settled_at| report.is_after(settled_at));
+            follows_settlement.unwrap_or(evidence.is_some())
         };
         let (review, opened) = self.review_finding(run, &finding, is_new_event, record).await?;
         // Another copy of the report may have opened the review at the same time.
@@ -102,7 +132,8 @@ impl Operator {
             review.last.code == message.code
                 && review.last.reference.as_ref().is_some_and(|known| known.eq_ignore_ascii_case(key))
         };
-        let (owner, mut why) = (self.owner_of_step(run, step).await?, String::new());
+        let owner = self.owner_of_step(run, step).await?;
+        let mut why = String::new();
         for _ in 0..MAX_TRIES {
             let all = self.discrepancies_of(run).await?;
             if all.iter().any(is_same) {
@@ -139,49 +170,62 @@ impl Operator {
         has_recurred: impl Fn(&[&ReviewRow]) -> bool,
         record: AuditRecord,
     ) -> Result<(u32, Result<Timestamp, Refusal>), ClientError> {
-        let Finding { call, kind, message, pauses } = finding;
         let all = self.discrepancies_of(run).await?;
-        let earlier: Vec<&ReviewRow> = all.iter().filter(|review| finding.is_subject_of(review)).collect();
-        let latest = earlier.iter().max_by_key(|review| review.review);
-        let current = latest.filter(|review| review.settled.is_none() || !has_recurred(&earlier));
-        let number = match (current, latest) {
-            (Some(review), _) => review.review,
-            (None, Some(_)) => ReviewKind::number_for_recurrence(all.iter().map(|review| review.review)),
-            (None, None) => kind.review(*call),
-        };
-        let mut orphans = BTreeSet::new();
+        let (number, existing) = finding.choose_review(&all, has_recurred);
+
         // Pause before opening the review. After a crash in between, the retry finds no review and repeats both steps.
-        let paused = match *pauses && current.is_none_or(|review| review.settled.is_none()) {
-            true => self.pause_for_missing_effect(run, *call, number, &record, &mut orphans).await,
-            false => Ok(()),
+        let mut orphans = BTreeSet::new();
+        let is_settled = existing.is_some_and(|review| review.settled.is_some());
+        let pause_result = if finding.pauses && !is_settled {
+            self.pause_for_missing_effect(run, finding.call, number, &record, &mut orphans).await
+        } else {
+            Ok(())
         };
+
         // The review exists already, so only add notes about the orphans that it does not name.
-        if let Some(review) = current {
+        if let Some(review) = existing {
             self.note_orphans((run.id, number), &review.last.message, &orphans).await?;
-            paused?;
-            let open = || ("a review".to_owned(), "somebody".to_owned(), review.opened);
-            let (what, by, at) = review.settled.clone().unwrap_or_else(open);
-            return Ok((number, Err(Refusal::AlreadyDone { by, at, what })));
+            pause_result?;
+            return Ok((number, Err(already_reviewed(review))));
         }
-        // Open the review even if the pause was refused, or has reached only some orphans: the sender may never retry.
+
+        // If the store has failed before any orphan was paused, leave the review to the sender's retry. Otherwise open
+        // it even if the pause was refused, or has reached only some orphans: the sender may never retry.
         if orphans.is_empty()
-            && let Err(error @ ClientError::Store(_)) = paused
+            && let Err(error @ ClientError::Store(_)) = pause_result
         {
             return Err(error);
         }
-        let owner = &self.owner_of_step(run, run.step(*call).map_or("", |step| &step.step)).await?;
-        let message = with_orphans(message, &orphans);
-        let change = reviews::discrepancy(run, *call, number, owner, message.clone());
+        let message = with_orphans(&finding.message, &orphans);
+        let opened = self.open_discrepancy(run, finding.call, number, &message, record).await?;
+        // If another copy of the report has opened the review, its message may name other orphans.
+        let stored_message = if opened.is_ok() { message.message.as_str() } else { "" };
+        self.note_orphans((run.id, number), stored_message, &orphans).await?;
+
+        // Only now return the error of the pause. If the review was refused too, only a store failure takes precedence.
+        let has_store_failed = matches!(pause_result, Err(ClientError::Store(_)));
+        if opened.is_ok() || has_store_failed {
+            pause_result?;
+        }
+        Ok((number, opened.map_err(Refusal::from)))
+    }
+
+    /// Opens a review about a call, for the owner of its step.
+    async fn open_discrepancy(
+        &self,
+        run: &Run,
+        call: CallNumber,
+        number: u32,
+        message: &FailureReport,
+        record: AuditRecord,
+    ) -> Written {
+        let owner = self.owner_of_step(run, run.step(call).map_or("", |step| &step.step)).await?;
+        let change = reviews::discrepancy(run, call, number, &owner, message.clone());
         let record = AuditRecord { review: Some(number), ..record };
-        let opened = super::execution::completed_at(self.client.store.change_review(run.id, change, record).await?);
+        let opened = completed_at(self.client.store.change_review(run.id, change, record).await?);
         if opened.is_ok() {
             count_reviews(Reason::Discrepancy, 1);
         }
-        // If another copy of the report has opened the review, its message may name other orphans.
-        self.note_orphans((run.id, number), if opened.is_ok() { &message.message } else { "" }, &orphans).await?;
-        if opened.is_ok() || matches!(paused, Err(ClientError::Store(_))) {
-            paused?;
-        }
-        Ok((number, opened.map_err(Refusal::from)))
+        Ok(opened)
     }
 }

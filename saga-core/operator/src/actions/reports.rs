@@ -1,7 +1,11 @@
 //! A remote service's reports about effects, which usually arrive by webhook. Most reports only confirm the journal,
 //! and cause no write.
+//!
+//! A report names its call by the idempotency key. If it supplies an outcome that the journal lacks, it goes to the
+//! run's inbox for the worker. If it contradicts the journal, it opens a review: see `discrepancies`.
 
 use crate::refusal::Checked;
+use crate::rules::keys::ResolvedKey;
 use crate::{Operator, Refusal, Reported, Right};
 use saga_engine::ClientError;
 use saga_engine::authoring::Step;
@@ -11,7 +15,7 @@ use saga_model::decide::effect_reports::{Verdict, is_abandoned_in_doubt, judge, 
 use saga_model::exchange::{Reread, ValueReader, cut};
 use saga_model::journal::{Run, StepState};
 use saga_model::payload::Payload;
-use saga_model::run::Timestamp;
+use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::audit::{ActorKind, AuditRecord};
 use saga_store::{Change, InboxPost};
 use std::ops::RangeInclusive;
@@ -80,6 +84,63 @@ impl Report {
     }
 }
 
+/// A [`Report`] whose key has been looked up, and whose output is valid.
+struct Submission<'a> {
+    step: &'static str,
+    key: &'a str,
+    /// The request that the key names. `None` if the key cannot belong to this step, or belongs to an undo.
+    resolved: Option<ResolvedKey<'a>>,
+    /// The step's output if the effect was applied, and `None` if it was not.
+    output: Option<Payload>,
+    reader: ValueReader,
+    at: Option<RangeInclusive<Timestamp>>,
+    evidence: String,
+}
+
+/// The result of looking up a reported call in the journal of its run.
+enum Lookup<'a> {
+    Found(CallNumber, &'a StepState),
+    /// The journal lacks the call, so the store may have lost it.
+    Missing,
+    /// The journal has another step or a child at that call, and the key may simply belong to that one.
+    OtherStep,
+}
+
+impl Submission<'_> {
+    fn find_call<'r>(&self, run: &'r Run) -> Lookup<'r> {
+        let Some(key) = self.resolved else { return Lookup::Missing };
+        let Some(call) = run.call_number(key.target.call) else { return Lookup::Missing };
+        let Some(state) = run.step(call) else { return Lookup::Missing };
+        if state.step == self.step && state.child.is_none() {
+            return Lookup::Found(call, state);
+        }
+        // Only a long key contains the name of its step. A short or UUID key fits any step at that call.
+        if key.step.is_some() { Lookup::Missing } else { Lookup::OtherStep }
+    }
+
+    fn effect_report(&self, run: &Run, call: CallNumber, state: &StepState, by: String) -> EffectReport {
+        EffectReport {
+            call,
+            applied: self.output_to_compare(state).map(|output| [output.clone()]),
+            at: self.at.as_ref().map(|at| *at.start()),
+            at_latest: self.at.as_ref().map(|at| *at.end()),
+            evidence: cut(&self.evidence),
+            renewals: self.resolved.and_then(|key| run.renewals(key.target).try_into().ok()),
+            by,
+        }
+    }
+
+    /// Returns the reported output, or its recorded form if the journal has the same value. The two forms can differ,
+    /// for example after a deploy has added a field with a default.
+    fn output_to_compare<'s>(&'s self, state: &'s StepState) -> Option<&'s Payload> {
+        let reported = self.output.as_ref()?;
+        match state.output() {
+            Some(recorded) if Reread::is_same(reported, recorded, |value| self.reader.0(value, &[])) => Some(recorded),
+            _ => Some(reported),
+        }
+    }
+}
+
 impl Operator {
     /// Submits a remote service's report about an effect. This is idempotent.
     ///
@@ -103,105 +164,113 @@ impl Operator {
         Ok(reported)
     }
 
-    async fn process_report(
-        &self,
-        Report { step, key, applied, reader, at, evidence }: Report,
-    ) -> Result<Reported, ClientError> {
+    async fn process_report(&self, report: Report) -> Result<Reported, ClientError> {
+        let Report { step, key, applied, reader, at, evidence } = report;
         let resolved = self.resolve_key(&key).await?.filter(|key| !key.target.is_undo && key.fits(step));
-        let target = resolved.map(|key| (key.target.run, key.target.call));
-        let detail = cut(&format!("{key}: {}", if applied.is_some() { "applied" } else { "not applied" }));
-        let record =
-            AuditRecord { detail, ..self.audit_record("report", target.map(|(run, ..)| run), &cut(&evidence)) };
+        let named_run = resolved.map(|key| key.target.run);
+        let is_applied = applied.is_some();
+        let detail = cut(&format!("{key}: {}", if is_applied { "applied" } else { "not applied" }));
+        let record = AuditRecord { detail, ..self.audit_record("report", named_run, &cut(&evidence)) };
+
         if let Err(refusal) = self.require(Right::Decide) {
             return self.refuse_report(record, refusal).await;
         }
         if self.principal.actor.kind == ActorKind::Person {
             return self.refuse_report(record, Refusal::ProgramRequired).await;
         }
-        let applied = match applied.transpose() {
-            Ok(output) => output.map(|output| [output]),
+        let output = match applied.transpose() {
+            Ok(output) => output,
             Err(message) => return self.refuse_report(record, Refusal::InvalidInput(message)).await,
         };
+        let submission = Submission { step, key: &key, resolved, output, reader, at, evidence };
+
         // If the run ends concurrently, the store refuses the inbox item. The second pass then sees the ended run.
-        let mut refused = String::new();
+        let mut last_refusal = String::new();
         for _ in 0..2 {
-            let folded = match target {
-                Some((run, ..)) if self.client.store.run(run).await?.is_some() => {
-                    Some(self.engine().inspect(run).await?)
-                }
-                _ => None,
+            let Some(run) = self.load_reported_run(named_run).await? else {
+                return self.refuse_unknown_key(&submission, record).await;
             };
-            // Find the call that the key names.
-            let known = folded.as_ref().zip(target).and_then(|(run, (_, call))| {
-                let call = run.call_number(call)?;
-                Some((run, call, run.step(call)?))
-            });
-            let Some((run, call, state)) = known.filter(|(.., state)| state.step == step && state.child.is_none())
-            else {
-                // The journal does not have this step at that call. A short or UUID key contains no step name, so if
-                // another step is there, the key may simply be that step's, and does not show a lost call.
-                let is_unsent = known.is_none() || resolved.is_some_and(|key| key.step.is_some());
-                if let Some(run) = folded.as_ref().filter(|_| applied.is_some() && is_unsent) {
-                    return match self.check_reporter(run).await? {
-                        Ok(()) => self.unrestricted().review_unknown_call(run, step, &key, record).await,
-                        Err(refusal) => self.refuse_report(record, refusal).await,
-                    };
-                }
-                tracing::warn!(target: "saga_core::operator::report", step, key = cut(&key), "a reported effect belongs to no run");
-                self.record_refusal(record, Refusal::NotFound("no run has sent this step under this key".to_owned()))
-                    .await?;
-                return Ok(Reported::UnknownKey);
+            let (call, state) = match submission.find_call(&run) {
+                Lookup::Found(call, state) => (call, state),
+                Lookup::Missing if is_applied => return self.report_missing_call(&run, &submission, record).await,
+                Lookup::Missing | Lookup::OtherStep => return self.refuse_unknown_key(&submission, record).await,
             };
-            if let Err(refusal) = self.check_reporter(run).await? {
+            if let Err(refusal) = self.check_reporter(&run).await? {
                 return self.refuse_report(record, refusal).await;
             }
-            // Compare the report with the journal. If it has the same output, use the stored form of that output.
-            let is_reported = |known: &&Payload| {
-                applied.as_ref().is_some_and(|[output]| Reread::is_same(output, known, |value| reader.0(value, &[])))
-            };
-            let report = EffectReport {
-                call,
-                applied: state.output().filter(is_reported).map(|known| [known.clone()]).or_else(|| applied.clone()),
-                at: at.as_ref().map(|at| *at.start()),
-                at_latest: at.as_ref().map(|at| *at.end()),
-                evidence: cut(&evidence),
-                renewals: resolved.and_then(|key| run.renewals(key.target).try_into().ok()),
-                by: self.id(),
-            };
-            // Idempotency only matters for a step with several attempts.
-            let definition = if state.forward.started > 1 { self.client.definition_of(run.id).await? } else { None };
-            let promise = definition.as_ref().and_then(|definition| definition.step(step));
-            let is_idempotent = promise.is_some_and(|promise| promise.idempotency != Idempotency::NotIdempotent);
-            let verdict = if is_abandoned_in_doubt(run, call) && !report.is_for_replaced_key(run) {
-                judge_abandoned(&report, self.unrestricted().call_in_parent(run).await?.as_ref())
-            } else {
-                judge(run, state, &report, is_idempotent)
-            };
+
+            let report = submission.effect_report(&run, call, state, self.id());
+            let verdict = self.judge_report(&run, state, &report).await?;
             match verdict {
                 Verdict::Outdated => return Ok(Reported::Agrees),
-                // During an undo, post even an agreeing report: the undo may reach the service before the effect does.
-                Verdict::Agrees if !state.is_being_neutralised() || state.undone.is_some() || run.ended().is_some() => {
-                    return Ok(Reported::Agrees);
-                }
+                Verdict::Agrees if !is_undoing_in_doubt(&run, state) => return Ok(Reported::Agrees),
                 Verdict::Contradicts(kind) => {
-                    return self.unrestricted().review_contradiction(run, &report, kind, record).await;
+                    return self.unrestricted().review_contradiction(&run, &report, kind, record).await;
                 }
-                _ if applied.is_some() && self.client.lacks_codec(run.id).await? => {
-                    return self.refuse_report(record, Refusal::CodecRequired).await;
-                }
-                _ => {}
+                Verdict::Agrees | Verdict::Settles | Verdict::Inconclusive => {}
             }
+
             // The report may change the step's state, so pass it to the run's worker.
-            let post = self.report_item(run, report, &record)?;
+            if is_applied && self.client.lacks_codec(run.id).await? {
+                return self.refuse_report(record, Refusal::CodecRequired).await;
+            }
+            let post = self.report_item(&run, report, &record)?;
             match self.write(Change::Post(post), record.clone()).await? {
-                Err(error) => refused = error.to_string(),
+                Err(refused) => last_refusal = refused.to_string(),
                 Ok(_) if verdict == Verdict::Inconclusive => return Ok(Reported::Inconclusive { run: run.id }),
                 Ok(_) => return Ok(Reported::Settles { run: run.id }),
             }
         }
-        Ok(Reported::Refused { why: refused })
+        Ok(Reported::Refused { why: last_refusal })
     }
 
+    /// Loads the run that a key names, unless it does not exist or the reporter cannot see it.
+    async fn load_reported_run(&self, run: Option<RunId>) -> Result<Option<Run>, ClientError> {
+        let Some(run) = run else { return Ok(None) };
+        if self.client.store.run(run).await?.is_none() {
+            return Ok(None);
+        }
+        Ok(Some(self.engine().inspect(run).await?))
+    }
+
+    /// Compares a report with the journal. `state` is the state of the reported call.
+    async fn judge_report(&self, run: &Run, state: &StepState, report: &EffectReport) -> Result<Verdict, ClientError> {
+        // Idempotency only matters for a step with several attempts.
+        let definition = if state.forward.started > 1 { self.client.definition_of(run.id).await? } else { None };
+        let promise = definition.as_ref().and_then(|definition| definition.step(&state.step));
+        let is_idempotent = promise.is_some_and(|promise| promise.idempotency != Idempotency::NotIdempotent);
+        if is_abandoned_in_doubt(run, report.call) && !report.is_for_replaced_key(run) {
+            let in_parent = self.unrestricted().call_in_parent(run).await?;
+            return Ok(judge_abandoned(report, in_parent.as_ref()));
+        }
+        Ok(judge(run, state, report, is_idempotent))
+    }
+
+    /// Opens a review about an applied effect whose call is missing from the run's journal.
+    async fn report_missing_call(
+        &self,
+        run: &Run,
+        submission: &Submission<'_>,
+        record: AuditRecord,
+    ) -> Result<Reported, ClientError> {
+        if let Err(refusal) = self.check_reporter(run).await? {
+            return self.refuse_report(record, refusal).await;
+        }
+        self.unrestricted().review_unknown_call(run, submission.step, submission.key, record).await
+    }
+
+    async fn refuse_unknown_key(
+        &self,
+        submission: &Submission<'_>,
+        record: AuditRecord,
+    ) -> Result<Reported, ClientError> {
+        let Submission { step, key, .. } = *submission;
+        tracing::warn!(target: "saga_core::operator::report", step, key = cut(key), "a reported effect belongs to no run");
+        self.record_refusal(record, Refusal::NotFound("no run has sent this step under this key".to_owned())).await?;
+        Ok(Reported::UnknownKey)
+    }
+
+    /// Refuses a reporter whose access is limited to owners other than the run's.
     async fn check_reporter(&self, run: &Run) -> Checked<()> {
         let row = if self.access().owners().is_some() { self.client.store.run(run.id).await? } else { None };
         Ok(row.map_or(Ok(()), |row| self.require_owner("report on a run", &row.owner)))
@@ -211,6 +280,7 @@ impl Operator {
         Ok(Reported::Refused { why: self.record_refusal(record, refusal).await?.to_string() })
     }
 
+    /// Returns the state of the call by which the parent of this run has started it.
     async fn call_in_parent(&self, run: &Run) -> Result<Option<StepState>, ClientError> {
         let Some(parent) = run.parent else { return Ok(None) };
         Ok(self.client.inspect_if_stored(parent.run).await?.and_then(|run| run.step(parent.call).cloned()))
@@ -222,7 +292,14 @@ impl Operator {
         let attempts = run.step(report.call).map_or(0, |step| step.forward.started);
         let id = format!("report {}", Payload::written(&(run.id, attempts, &report))?.digest());
         let item = self.engine().directive_item(run.id, &Directive::Report(report), &self.id())?;
-        let once = (!self.encoding().has_codec()).then_some(id);
+        let once = if self.encoding().has_codec() { None } else { Some(id) };
         Ok(InboxPost { once, note: record.why.clone(), ..item })
     }
+}
+
+/// Returns whether an open run is undoing a step whose outcome is unknown. The undo may then reach the service before
+/// the effect does, so the worker needs even a report that agrees with the journal.
+fn is_undoing_in_doubt(run: &Run, step: &StepState) -> bool {
+    let is_being_undone = step.is_being_neutralised() && step.undone.is_none();
+    is_being_undone && run.ended().is_none()
 }

@@ -3,7 +3,7 @@
 pub(crate) mod approval;
 mod deployed;
 pub(crate) mod family;
-mod keys;
+pub(crate) mod keys;
 pub(crate) mod recovery;
 pub(crate) mod restart;
 pub(crate) mod retry;
