@@ -30,7 +30,8 @@ impl Operator {
     /// Completes an approval with the time of its proposal. Returns whether the run has a note to warn of, or the
     /// reason why a batch must not perform the action.
     ///
-    /// `loaded` saves reading the run again. The operator cannot have read the notes after `seen`.
+    /// `loaded` saves reading the run again. `seen` is the position in the audit log up to which the operator can have
+    /// read the notes, so a later note refuses the action.
     pub(super) async fn prepare_item(
         &self,
         action: &mut OperatorAction,
@@ -61,14 +62,17 @@ impl Operator {
         };
         let read =
             if loaded.is_none() { if_readable(self.client.unrestricted().client.inspect(id).await)? } else { None };
+        let run = loaded.or(read.as_ref());
+        let decides_review = row.is_some();
         // An undo and the end of a backoff also reach the children.
-        let reaches_children = decision == Action::Compensate || row.is_none();
-        let handling = self.client.handling(id, loaded.or(read.as_ref()), |_| reaches_children).await?;
+        let reaches_children = decision == Action::Compensate || !decides_review;
+        let handling = self.client.handling(id, run, |_| reaches_children).await?;
         // Refuse if a person may already be handling the run.
-        if handling.is_replaced && row.is_some() && may_send(decision) {
+        let continues_run = decides_review && may_send(decision);
+        if handling.is_replaced && continues_run {
             return refuse("it was restarted, so continuing it could do its work twice: decide it individually");
         }
-        if handling.is_taken_over && row.is_some() {
+        if handling.is_taken_over && decides_review {
             return refuse("an operator has taken it over, and may be doing its work by hand: decide it individually");
         }
         if let Some(note) = handling.note {
@@ -81,18 +85,20 @@ impl Operator {
         }
         // Refuse if the state of the step does not support the decision.
         let call = row.as_ref().and_then(|row| row.review.call);
-        let is_pending = loaded.or(read.as_ref()).zip(call).is_some_and(|(run, call)| run.is_still_pending(call));
+        let is_pending = run.zip(call).is_some_and(|(run, call)| run.is_still_pending(call));
         if is_pending && matches!(decision, Action::MarkNotApplied | Action::Compensate) {
             return refuse("the service has reported its request as in progress: decide it individually");
         }
-        let refusal = match &row {
-            Some(row) => self.mark_refusal(row, decision).await?,
-            None => None,
-        };
-        Ok(refusal.map_or(Ok(handling.note.is_some()), Err))
+        if let Some(row) = &row
+            && let Some(reason) = self.mark_refusal(row, decision).await?
+        {
+            return Ok(Err(reason));
+        }
+        Ok(Ok(handling.note.is_some()))
     }
 
-    /// A review's page warns of an early mark, or asks for a value. A batch can do neither, so it leaves the review open.
+    /// Returns the reason why a mark has to be made individually. The page of a single review can warn that a request
+    /// may still take effect, or ask for the step's result. A batch can do neither, so it leaves such a review open.
     async fn mark_refusal(&self, row: &ListedReview, action: Action) -> Result<Option<String>, ClientError> {
         let refuse = |reason: &str| Ok(Some(format!("{reason}: decide it individually")));
         let review = &row.review;
@@ -121,7 +127,8 @@ impl Operator {
     }
 }
 
-/// Returns whether a batch makes this decision despite an earlier note, as released batches do.
+/// Returns whether an earlier note on a run only causes a warning when a batch makes this decision. Released versions
+/// make these decisions despite a note, so they are not refused.
 pub(super) fn warns_of_notes(action: Action) -> bool {
     matches!(action, Action::Retry | Action::Verify | Action::Compensate)
 }

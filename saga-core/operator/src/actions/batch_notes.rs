@@ -1,7 +1,10 @@
-//! The notes that the operator of a batch cannot have seen, and the warnings about the others.
+//! Keeps a batch from overlooking the notes on its runs.
 //!
-//! A stored batch does not know its preview. Its creation therefore refuses the runs with a note since the preview, and
-//! each item is later checked for a note since the creation.
+//! For example, an operator previews a retry of 500 payouts. Meanwhile, a colleague pays one of them by hand, and says
+//! so in a note. The batch refuses that run. A note from before the preview only causes a warning.
+//!
+//! A stored batch does not record the time of its preview. Its creation therefore refuses the runs with a note since
+//! the preview, and each item is later checked for a note since the creation.
 
 use super::batch_items::{item_action, warns_of_notes};
 use super::batch_operation::{BatchOperation, NOTE_WARNING};
@@ -67,7 +70,9 @@ impl Operator {
 
     /// Returns the runs with a note after `seen`, and their families. There are far fewer new notes than items.
     async fn families_noted_since(&self, seen: AuditPosition) -> Result<BTreeSet<RunId>, ClientError> {
-        let (whole, mut found, mut cursor) = (self.client.unrestricted(), BTreeSet::new(), Some(0));
+        let whole = self.client.unrestricted();
+        let mut found = BTreeSet::new();
+        let mut cursor = Some(0);
         let is_new = |note: &&Recorded| position(note) > seen;
         while let Some(before) = cursor {
             let notes = whole.scan_accepted(newest("note"), before, PAGE_SIZE).await?;
@@ -82,8 +87,8 @@ impl Operator {
         Ok(found)
     }
 
-    /// Call it before the item's action, so that a crash cannot lose the warning. The warning is not a record of the
-    /// batch, which has only one for each run.
+    /// Audits that a batch acts on a run despite a note. Call it before the item's action, so that a crash cannot lose
+    /// the warning. The record is not attached to the batch, because a batch has only one record for each run.
     pub(super) async fn warn_of_note(&self, batch: Uuid, item: AuditRecord) -> Result<(), ClientError> {
         let detail = format!("for batch {batch}: {NOTE_WARNING}");
         let record = AuditRecord { action: WARNING_ACTION.to_owned(), detail, batch: None, ..item };

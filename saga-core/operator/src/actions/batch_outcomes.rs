@@ -1,10 +1,12 @@
-//! What has become of the runs of a batch. An accepted action shows only that a request was stored.
+//! The outcome of each run of a batch. An accepted action shows only that a request was stored, so an outcome also has
+//! the run's current status.
 
 use super::batch_operation::BatchOperation;
 use crate::Operator;
 use saga_engine::{ClientError, Status};
 use saga_model::decide::State;
 use saga_model::run::RunId;
+use saga_store::audit::Recorded;
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{BatchRow, ListedState};
 use serde::Serialize;
@@ -26,6 +28,15 @@ pub enum ItemResult {
 }
 
 impl ItemResult {
+    /// Reads the result from the audit record that a batch has written for a run.
+    fn of(record: Recorded) -> ItemResult {
+        match record.refused {
+            Some(reason) => ItemResult::Refused(reason),
+            None if record.deed.action == "propose" => ItemResult::Proposed,
+            None => ItemResult::Accepted,
+        }
+    }
+
     /// Returns the name of the result, such as `accepted`.
     pub fn name(&self) -> &'static str {
         match self {
@@ -94,40 +105,47 @@ impl ItemOutcome {
     #[doc(hidden)]
     pub fn awaits_restart(&self, operation: &BatchOperation) -> bool {
         use BatchOperation::{Approve, MarkAndRestart, MarkNotApplied};
-        matches!(operation, Approve { .. } | MarkAndRestart | MarkNotApplied)
-            && matches!(self.result, ItemResult::Accepted | ItemResult::Proposed)
-            && self.restart.is_none()
-            && self.status.as_ref().is_some_and(|run| run.state == State::Refused && !run.cancel_requested)
+        let can_fail_runs = matches!(operation, Approve { .. } | MarkAndRestart | MarkNotApplied);
+        let was_marked = can_fail_runs && matches!(self.result, ItemResult::Accepted | ItemResult::Proposed);
+        let has_failed = self.status.as_ref().is_some_and(|run| run.state == State::Refused && !run.cancel_requested);
+        was_marked && has_failed && self.restart.is_none()
     }
+}
+
+fn by_run(statuses: Vec<Status>) -> BTreeMap<RunId, Status> {
+    statuses.into_iter().map(|status| (status.run, status)).collect()
 }
 
 impl Operator {
     /// Returns the outcome of each run of a batch, in the batch's order.
     pub async fn batch_outcomes(&self, batch: &BatchRow) -> Result<Vec<ItemOutcome>, ClientError> {
-        // The row is the caller's, so it does not show that the principal may see the batch.
+        // The caller supplies the row, and may have read it with another principal. So check the access again.
         let is_visible = !self.access().is_limited() || self.batch(batch.frozen.batch).await?.is_some();
         let mut records =
             if is_visible { self.unrestricted().handled_runs(batch.frozen.batch).await? } else { BTreeMap::new() };
         let statuses = self.statuses_by_id(batch.frozen.items.iter().map(|(run, _)| *run).collect()).await?;
         let restarts = self.restarts_of(&statuses).await?;
         let new_runs = self.statuses_by_id(restarts.values().copied().collect()).await?;
-        let [mut statuses, mut new_runs] =
-            [statuses, new_runs].map(|all| BTreeMap::from_iter(all.into_iter().map(|status| (status.run, status))));
+        let mut statuses = by_run(statuses);
+        let mut new_runs = by_run(new_runs);
         let warnings = self.note_warnings(batch).await?;
-        let outcome = |&(run, review): &(RunId, _)| ItemOutcome {
-            run,
-            annotated: records.get(&run).is_some_and(|record| {
-                record.refused.is_none() && warnings.get(&(run, review)).is_some_and(|warning| *warning < record.number)
-            }),
-            result: records.remove(&run).map_or(ItemResult::Pending, |record| match record.refused {
-                Some(reason) => ItemResult::Refused(reason),
-                None if record.deed.action == "propose" => ItemResult::Proposed,
-                None => ItemResult::Accepted,
-            }),
-            status: statuses.remove(&run),
-            restart: restarts.get(&run).and_then(|new| new_runs.remove(new)),
-        };
-        Ok(batch.frozen.items.iter().map(outcome).collect())
+        let mut outcomes = Vec::with_capacity(batch.frozen.items.len());
+        for &(run, review) in &batch.frozen.items {
+            let record = records.remove(&run);
+            // A batch writes its warning about a note before it acts on the run.
+            let annotated = match (&record, warnings.get(&(run, review))) {
+                (Some(record), Some(warning)) => record.refused.is_none() && *warning < record.number,
+                _ => false,
+            };
+            outcomes.push(ItemOutcome {
+                run,
+                annotated,
+                result: record.map_or(ItemResult::Pending, ItemResult::of),
+                status: statuses.remove(&run),
+                restart: restarts.get(&run).and_then(|new| new_runs.remove(new)),
+            });
+        }
+        Ok(outcomes)
     }
 
     /// Counts the runs that a `MarkAndRestart` batch has handled, and that need a restart or may still need one.

@@ -92,6 +92,7 @@ impl BatchPreview {
     }
 }
 
+/// A run that the batch includes.
 struct Item {
     review: Option<u32>,
     description: String,
@@ -153,7 +154,8 @@ impl Operator {
         selection: BatchSelection,
         operation: BatchOperation,
     ) -> Result<BatchPreview, ClientError> {
-        let (now, seen_note) = (self.client.now().await?, self.latest_note(&operation).await?);
+        let now = self.client.now().await?;
+        let seen_note = self.latest_note(&operation).await?;
         let mut builder = Builder {
             operator: self,
             operation: &operation,
@@ -175,10 +177,8 @@ impl Operator {
         };
         match selection {
             BatchSelection::Matching(mut query) | BatchSelection::MatchingWithoutBackoffs(mut query) => {
-                if operation == BatchOperation::Restart
-                    && query.listed.is_empty()
-                    && query.filter.states == open_states()
-                {
+                let has_default_states = query.listed.is_empty() && query.filter.states == open_states();
+                if operation == BatchOperation::Restart && has_default_states {
                     query.filter.states = vec![State::Refused];
                 }
                 builder.skips_cancelled = !query.filter.states.contains(&State::Cancelled);
@@ -189,40 +189,44 @@ impl Operator {
             BatchSelection::Batch(earlier) => {
                 builder.skips_cancelled = BatchOperation::of(&earlier) != Some(BatchOperation::Cancel);
                 if let BatchOperation::Approve { .. } = operation {
-                    for (run, review) in &earlier.frozen.items {
-                        builder
-                            .reviews
-                            .entry(*run)
-                            .and_modify(|open| open.retain(|row| Some(row.review.review) == *review));
-                    }
+                    builder.keep_reviews_of(&earlier);
                 }
                 let follow_up = self.follow_up(&earlier, &operation).await?;
                 builder.follows = follow_up.origin;
-                follow_up.skipped.into_iter().for_each(|(run, reason)| builder.skipped.add(reason, run));
+                for (run, reason) in follow_up.skipped {
+                    builder.skipped.add(reason, run);
+                }
                 builder.add_runs(follow_up.runs).await?;
             }
         }
         let Builder { mut items, included, skipped, refused, proposals, annotated, totals, reviews, .. } = builder;
         // The oldest review goes first.
         items.sort_by_key(|(run, _)| Some(reviews.get(run)?.first()?.review.sort_key()));
-        let (included, skipped) = (included.largest_first(), skipped.largest_first());
-        let (unreadable, totals) = (totals.unreadable.len(), totals.by_currency());
         Ok(BatchPreview {
             operation,
             items,
-            included,
-            skipped,
+            included: included.largest_first(),
+            skipped: skipped.largest_first(),
             refused,
             proposals,
             annotated,
-            totals,
-            unreadable,
+            totals: totals.by_currency(),
+            unreadable: totals.unreadable.len(),
             seen_note,
         })
     }
 }
 
 impl Builder<'_> {
+    /// For each run of an earlier batch, forgets all open reviews but the one that the batch has acted on.
+    fn keep_reviews_of(&mut self, earlier: &BatchRow) {
+        for (run, review) in &earlier.frozen.items {
+            if let Some(open) = self.reviews.get_mut(run) {
+                open.retain(|row| Some(row.review.review) == *review);
+            }
+        }
+    }
+
     async fn add_matching(&mut self, query: RunQuery) -> Result<(), ClientError> {
         let client = &self.operator.client;
         if !query.is_about_failures() {
@@ -234,7 +238,9 @@ impl Builder<'_> {
             }
             return Ok(());
         }
-        let (mut scan, mut rows, mut folded) = (client.failures.scan(query), Vec::new(), BTreeMap::new());
+        let mut scan = client.failures.scan(query);
+        let mut rows = Vec::new();
+        let mut folded = BTreeMap::new();
         while let Some((row, _)) = scan.next(&*client.store).await? {
             folded.extend(scan.take_folded(row.run).map(|run| (run.id, run)));
             rows.push(row);
@@ -259,12 +265,17 @@ impl Builder<'_> {
     /// `folded` has the runs whose journals were read already.
     async fn add_page(&mut self, mut rows: Vec<RunRow>, mut folded: BTreeMap<RunId, Run>) -> Result<(), ClientError> {
         // Move the rows that have a refusal to `skipped`, and keep the others.
-        rows.retain(|row| self.refusal_by_row(row).map(|reason| self.skipped.add(reason, row.run)).is_none());
+        rows.retain(|row| {
+            let Some(reason) = self.refusal_by_row(row) else { return true };
+            self.skipped.add(reason, row.run);
+            false
+        });
         let client = self.operator.client.unrestricted();
-        let needs_journals = matches!(self.operation, BatchOperation::Retry | BatchOperation::MarkAndRestart);
+        let needs_journals =
+            self.has_amounts || matches!(self.operation, BatchOperation::Retry | BatchOperation::MarkAndRestart);
         for rows in rows.chunks(codec::LOAD_BATCH) {
             let unread = Vec::from_iter(rows.iter().filter(|row| !folded.contains_key(&row.run)).cloned());
-            if (self.has_amounts || needs_journals) && !unread.is_empty() {
+            if needs_journals && !unread.is_empty() {
                 let runs = codec::load_many(&*client.store, self.operator.encoding(), &unread).await?;
                 folded.extend(runs.into_iter().flatten().map(|run| (run.id, run)));
             }
@@ -363,7 +374,10 @@ impl Builder<'_> {
         run: Option<&Run>,
     ) -> Verdict {
         let concern = Concern::of(&review.last).filter(|concern| *concern != Concern::Step);
-        if let Some(code) = concern.filter(|_| self.skips_concerns).map(|concern| concern.code().name()) {
+        if self.skips_concerns
+            && let Some(concern) = concern
+        {
+            let code = concern.code().name();
             return skip(format!(
                 "a retry would dismiss its review about lost commits: select it by the code `{code}`"
             ));
@@ -393,7 +407,8 @@ impl Builder<'_> {
         // A new run sends every step again. After a pivot there is no new run, and only this step is repeated.
         let is_past_pivot = run.is_some_and(|run| run.steps().any(|(_, step)| step.pivot && step.output().is_some()));
         let restarts = *self.operation == BatchOperation::MarkAndRestart && !is_past_pivot;
-        let calls = review.call.filter(|_| action != Some(Action::Abandon) && !restarts).map(|call| vec![call]);
+        let affects_whole_run = restarts || action == Some(Action::Abandon);
+        let calls = if affects_whole_run { None } else { review.call.map(|call| vec![call]) };
         let description = format!("{subject}, {detail}");
         Ok(Ok(Item { review: Some(review.review), description, affected: vec![(review.run, calls)], has_note }))
     }
@@ -423,10 +438,15 @@ impl Builder<'_> {
                 Err(reason) => return skip(reason),
             };
         self.retried.extend(backoffs.iter().map(|(member, _)| *member));
-        let own = run.backoffs(self.now).find_map(|backoff| run.step(backoff.call));
-        let description = own.map_or_else(|| "a child".to_owned(), |step| format!("`{}`", step.step)) + ", in backoff";
-        let affected = backoffs.iter().map(|(member, all)| (*member, Some(all.iter().map(|one| one.call).collect())));
-        Ok(Ok(Item { review: None, description, affected: affected.collect(), has_note }))
+        let description = match run.backoffs(self.now).find_map(|backoff| run.step(backoff.call)) {
+            Some(step) => format!("`{}`, in backoff", step.step),
+            None => "a child, in backoff".to_owned(),
+        };
+        let mut affected: Vec<Affected> = Vec::new();
+        for (member, backoffs) in &backoffs {
+            affected.push((*member, Some(backoffs.iter().map(|backoff| backoff.call).collect())));
+        }
+        Ok(Ok(Item { review: None, description, affected, has_note }))
     }
 
     async fn takeover_refusal(&self, run: RunId, follows: Option<Uuid>) -> Result<Option<String>, ClientError> {

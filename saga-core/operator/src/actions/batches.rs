@@ -87,7 +87,8 @@ impl Operator {
         for run in BTreeSet::from_iter(runs) {
             let Some(row) = self.client.store.run(*run).await? else { continue };
             match action.offered() {
-                None => items.extend(self.cancel_refusal(&row).is_none().then_some((*run, None))),
+                None if self.cancel_refusal(&row).is_none() => items.push((*run, None)),
+                None => {}
                 Some(action) => {
                     let open = ReviewFilter { run: Some(*run), ..ReviewFilter::default() };
                     let reviews = self.client.review_rows(open).await?;
@@ -111,7 +112,9 @@ impl Operator {
         action: Action,
     ) -> Result<Vec<(RunId, Option<u32>)>, ClientError> {
         let filter = query.filter.clone();
-        let (mut items, mut seen, mut page) = (Vec::new(), BTreeSet::new(), Page::first(limits::LONGEST_BATCH));
+        let mut items = Vec::new();
+        let mut seen = BTreeSet::new();
+        let mut page = Page::first(limits::LONGEST_BATCH);
         let of_saga = ReviewFilter { saga: filter.saga.clone(), ..ReviewFilter::default() };
         let mut seen_before = 0;
         loop {
@@ -124,23 +127,23 @@ impl Operator {
                 if is_other || !offers(&review, action) || !seen.insert(review.run) {
                     continue;
                 }
-                (query.filter.tenant, query.filter.key) = (Some(tenant), Some(key));
-                if !self
-                    .client
-                    .failures
-                    .query_runs(&*self.client.store, query.clone(), Page::first(1))
-                    .await?
-                    .is_empty()
-                {
+                // Apply the rest of the query to this one run.
+                query.filter.tenant = Some(tenant);
+                query.filter.key = Some(key);
+                let matching =
+                    self.client.failures.query_runs(&*self.client.store, query.clone(), Page::first(1)).await?;
+                if !matching.is_empty() {
                     items.push((review.run, Some(review.review)));
                 }
             }
-            if (is_last && seen.len() == seen_before) || items.len() >= MAX_RUNS {
+            let pass_found_nothing_new = is_last && seen.len() == seen_before;
+            if pass_found_nothing_new || items.len() >= MAX_RUNS {
                 items.truncate(MAX_RUNS);
                 return Ok(items);
             }
             if is_last {
-                (seen_before, page.skip) = (seen.len(), 0);
+                seen_before = seen.len();
+                page.skip = 0;
             }
         }
     }
@@ -166,7 +169,8 @@ impl Operator {
             );
             return refuse(Refusal::InvalidInput(message));
         }
-        let (batch, what) = (Uuid::now_v7(), serde_json::to_string(action).unwrap_or_default());
+        let batch = Uuid::now_v7();
+        let what = serde_json::to_string(action).unwrap_or_default();
         let record = AuditRecord { batch: Some(batch), ..execution.proceed()? };
         let at = self.commit(Change::Freeze(NewBatch { batch, what, items: items.to_vec() }), record.clone()).await?;
         if let Some(seen) = seen_note {
@@ -238,8 +242,10 @@ impl Operator {
         // Check the permission up front. Otherwise each run would get an audited refusal, and count as handled.
         let action = self.admit_batch(&row).await?.map_err(|refusal| Refused::Rejected(refusal.to_string()))?;
         let handled = self.unrestricted().handled_runs(batch).await?;
-        let (of, mut done) = (row.frozen.items.len(), handled.len());
-        let (created, mut polled) = (self.creation_of(&row).await?, None::<Instant>);
+        let of = row.frozen.items.len();
+        let mut done = handled.len();
+        let created = self.creation_of(&row).await?;
+        let mut polled: Option<Instant> = None;
         for &(run, review) in row.frozen.items.iter().filter(|(run, _)| !handled.contains_key(run)) {
             if self.is_stopped(batch, &mut polled).await? {
                 break;
@@ -266,7 +272,9 @@ impl Operator {
     /// Restarts each run whose step the batch has marked as not applied, once that run has ended as refused. The audit
     /// record of a restart does not name the batch, because a batch has only one record for each run.
     async fn restart_marked(&self, batch: &BatchRow, pause: Duration) -> Result<(), ClientError> {
-        let (id, mut progressed, mut polled) = (batch.frozen.batch, Instant::now(), None);
+        let id = batch.frozen.batch;
+        let mut progressed = Instant::now();
+        let mut polled = None;
         let mut marked = self.unrestricted().handled_runs(id).await?;
         marked.retain(|_, record| record.refused.is_none() && record.deed.action == Action::MarkNotApplied.name());
         while !marked.is_empty() && progressed.elapsed() < END_TIMEOUT {
@@ -314,21 +322,27 @@ impl Operator {
         Ok(Some(State::ALL.into_iter().map(count).filter(|(_, count)| *count > 0).collect()))
     }
 
+    /// Returns the reason why a batch cannot cancel this run, if its row shows one.
     pub(super) fn cancel_refusal(&self, row: &RunRow) -> Option<&'static str> {
-        [
-            (row.state.is_terminal(), "the run has ended"),
-            (row.cancel_requested, "it is cancelled already"),
-            (row.state == State::Unwinding, "it is undoing its effects already"),
-            (row.past_pivot, "it may have an irreversible effect, or is a completed child"),
-            (!self.access().allows_owner(&row.owner), "it belongs to another owner"),
-        ]
-        .into_iter()
-        .find_map(|(applies, reason)| applies.then_some(reason))
+        if row.state.is_terminal() {
+            Some("the run has ended")
+        } else if row.cancel_requested {
+            Some("it is cancelled already")
+        } else if row.state == State::Unwinding {
+            Some("it is undoing its effects already")
+        } else if row.past_pivot {
+            Some("it may have an irreversible effect, or is a completed child")
+        } else if !self.access().allows_owner(&row.owner) {
+            Some("it belongs to another owner")
+        } else {
+            None
+        }
     }
 
     /// Returns the audit record of each run that the batch has handled.
     pub(super) async fn handled_runs(&self, batch: Uuid) -> Result<BTreeMap<RunId, Recorded>, ClientError> {
-        let (mut runs, mut after) = (BTreeMap::new(), 0);
+        let mut runs = BTreeMap::new();
+        let mut after = 0;
         loop {
             let filter = AuditFilter { batch: Some(batch), ..AuditFilter::default() };
             let page = self.client.store.audit(filter, after, limits::LONGEST_BATCH).await?;

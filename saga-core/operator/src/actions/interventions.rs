@@ -58,10 +58,12 @@ impl Interventions {
         let (decision, by, _) = self.reviews.iter().find(|row| row.review == review)?.settled.as_ref()?;
         let approved = self.latest(review, &[decision.as_str(), "approve"])?;
         if approved.action != "approve" {
-            return (approved.actor.id == *by).then_some(Decided { proposed: approved, approved });
+            // One person has decided alone.
+            return if approved.actor.id == *by { Some(Decided { proposed: approved, approved }) } else { None };
         }
         let proposed = self.proposal(review)?;
-        (joint_name(&proposed.actor.id, &approved.actor.id) == *by).then_some(Decided { proposed, approved })
+        let both_people = joint_name(&proposed.actor.id, &approved.actor.id);
+        if both_people == *by { Some(Decided { proposed, approved }) } else { None }
     }
 
     fn latest(&self, review: u32, actions: &[&str]) -> Option<&AuditRecord> {
@@ -75,18 +77,24 @@ impl Interventions {
     /// Lists the actions with which a person may have taken over the work, each with its batch.
     fn takeovers(&self) -> impl Iterator<Item = (&str, Option<Uuid>)> {
         // The reviews also show the decisions of `Client::decide`, which has no audit record.
-        let decisions = self.reviews.iter().filter_map(|row| {
-            let (decision, by, _) = row.settled.as_ref()?;
-            let action = Action::named(decision).filter(|action| is_sensitive(*action))?;
-            let is_report = |record: &AuditRecord| record.action == "report" && record.actor.id == *by;
-            match self.decision(row.review) {
-                None if self.actions().any(is_report) => None,
-                // Whoever approves one proposal has looked at that run, and may have a reason of their own.
-                decided => Some((action.name(), decided.and_then(|made| made.approved.batch.and(made.proposed.batch)))),
-            }
-        });
+        let decisions = self.reviews.iter().filter_map(|row| self.takeover_by_decision(row));
         let others = self.actions().filter(|record| matches!(record.action.as_str(), "cancel" | "note" | "take_over"));
         others.map(|record| (record.action.as_str(), record.batch)).chain(decisions)
+    }
+
+    /// Returns the sensitive decision by which a person has settled this review, with its batch.
+    fn takeover_by_decision(&self, row: &ReviewRow) -> Option<(&str, Option<Uuid>)> {
+        let (decision, by, _) = row.settled.as_ref()?;
+        let action = Action::named(decision).filter(|action| is_sensitive(*action))?;
+        let Some(decided) = self.decision(row.review) else {
+            // A remote service's report can settle a review too, and that is no takeover.
+            let is_by_report = self.actions().any(|record| record.action == "report" && record.actor.id == *by);
+            return if is_by_report { None } else { Some((action.name(), None)) };
+        };
+        // A person who approves a single proposal has looked at that run, and may have a reason of their own. The
+        // decision then counts as individual, even if a batch has proposed it.
+        let batch = if decided.approved.batch.is_some() { decided.proposed.batch } else { None };
+        Some((action.name(), batch))
     }
 }
 
@@ -106,15 +114,17 @@ impl OperatorClient {
         self.scan_accepted(AuditFilter { run: Some(run), ..Default::default() }, 0, usize::MAX).await
     }
 
-    /// `run` is `None` if its journal cannot be read. Reads all ancestors, and the descendants of the `affected` calls.
+    /// Looks for signs that a person is handling a run. Reads all its ancestors, and the descendants of the `affected`
+    /// calls. `run` is `None` if its journal cannot be read.
     pub(super) async fn handling(
         &self,
         id: RunId,
         run: Option<&Run>,
         affected: impl Fn(CallNumber) -> bool,
     ) -> Result<Handling, ClientError> {
-        let (whole, mut found) = (self.unrestricted(), Handling::default());
-        let is_decision = |record: &AuditRecord| {
+        let whole = self.unrestricted();
+        let mut found = Handling::default();
+        let is_individual_decision = |record: &AuditRecord| {
             let settles = Action::named(&record.action).is_some_and(|action| action != Action::Escalate);
             record.batch.is_none() && (settles || record.action == "approve")
         };
@@ -122,7 +132,8 @@ impl OperatorClient {
         // this run and its ancestors, unless they have begun to unwind.
         let mut family = vec![(id, run.is_none_or(|run| run.cause.is_none()))];
         if let Some(run) = run {
-            let (ancestors, descendants) = (self.ancestors(run).await?, self.descendants(run, affected).await?);
+            let ancestors = self.ancestors(run).await?;
+            let descendants = self.descendants(run, affected).await?;
             family.extend(ancestors.runs.iter().map(|run| (run.id, run.cause.is_none())));
             family.extend(ancestors.unknown.map(|id| (id, true)));
             family.extend(descendants.members.iter().map(|(_, member)| (member.run.id, false)));
@@ -130,10 +141,10 @@ impl OperatorClient {
         for (member, competes) in family {
             let records = whole.records_of(member).await?;
             if member == id {
-                let mut undecided = records.iter().rev().take_while(|record| !is_decision(&record.deed));
+                let mut undecided = records.iter().rev().take_while(|record| !is_individual_decision(&record.deed));
                 found.is_taken_over = undecided.any(|record| record.deed.action == "take_over");
             }
-            found.note = found.note.max(note_since(&records, is_decision).map(position));
+            found.note = found.note.max(note_since(&records, is_individual_decision).map(position));
             found.is_replaced |= competes && RestartLink::successors(&records).next().is_some();
         }
         Ok(found)
@@ -150,12 +161,14 @@ impl OperatorClient {
             return Ok(None);
         }
         // A child of another owner counts too, so the reason quotes no person and no text.
-        let (whole, mut pending) = (self.unrestricted(), vec![run]);
+        let whole = self.unrestricted();
+        let mut pending = vec![run];
         while let Some(id) = pending.pop() {
             let interventions = whole.interventions(id).await?;
             let takeover = interventions.takeovers().find(|(_, batch)| !batch.is_some_and(&follows));
             if let Some((action, batch)) = takeover {
-                let (action, target) = (action.replace('_', " "), if id == run { "it" } else { "its child" });
+                let action = action.replace('_', " ");
+                let target = if id == run { "it" } else { "its child" };
                 let advice = match batch {
                     Some(batch) => format!("restart the runs of batch {batch}, or this run individually"),
                     None => "handle it individually".to_owned(),
