@@ -66,8 +66,10 @@ impl Operator {
 
     /// Checks that a new run would have an allowed tenant and owner.
     pub(super) fn check_new_run(&self, tenant: &str, owner: &str) -> Result<(), Refusal> {
+        if self.access().allows_tenant(tenant) {
+            return self.require_owner("start a run", owner);
+        }
         match tenant {
-            _ if self.access().allows_tenant(tenant) => self.require_owner("start a run", owner),
             "" => Err(self.outside_access("start a run without a tenant")),
             _ => Err(self.outside_access("start a run for that tenant")),
         }
@@ -80,6 +82,8 @@ impl Operator {
         }
     }
 
+    /// Checks that the subject of an action is within the principal's access.
+    ///
     /// The match has no wildcard, so that a new action does not compile until its access is defined.
     pub(super) async fn check_access(&self, action: &OperatorAction) -> ActionResult<()> {
         use OperatorAction as A;
@@ -98,7 +102,9 @@ impl Operator {
                 self.require_own_run(*run).await?;
                 let definition = self.definition_to_restart(*run).await?;
                 if definition != self.client.definition_row(*run).await? {
-                    self.require_owner("start a run", &self.owner_and_deadline(&definition).await?.0)?;
+                    // The new run gets another definition, which may name another owner.
+                    let (new_owner, _) = self.owner_and_deadline(&definition).await?;
+                    self.require_owner("start a run", &new_owner)?;
                 }
                 Ok(())
             }
@@ -167,11 +173,11 @@ impl Operator {
     /// Checks that the principal has created a batch, or may act on all of its remaining items. Otherwise it could stop
     /// another team's batch, or use it up: an item that is refused counts as handled.
     pub(super) async fn check_batch_access(&self, batch: &BatchRow) -> ActionResult<()> {
-        let Some(action) =
-            BatchOperation::of(batch).filter(|_| self.access().owners().is_some() && batch.by != self.id())
-        else {
+        let Some(action) = BatchOperation::of(batch) else { return Ok(()) };
+        let may_act_for_all_owners = self.access().owners().is_none();
+        if may_act_for_all_owners || batch.by == self.id() {
             return Ok(());
-        };
+        }
         let handled = self.unrestricted().handled_runs(batch.frozen.batch).await?;
         let remaining = batch.frozen.items.iter().filter(|(run, _)| !handled.contains_key(run));
         for item in Vec::from_iter(remaining.filter_map(|(run, review)| item_action(&action, *run, *review))) {
@@ -180,6 +186,7 @@ impl Operator {
         Ok(())
     }
 
+    /// Boxes `check_access`, which recurses: the check for stopping a batch checks each of its items.
     fn check_boxed<'a>(
         &'a self,
         action: &'a OperatorAction,
@@ -209,10 +216,13 @@ impl Operator {
         // The items of a batch stay attached, because their records mark them as handled.
         match (record.run, record.batch) {
             (Some(run), None) if self.client.store.run(run).await?.is_none() => {
-                (record.run, record.review, record.detail) = (None, None, format!("run {run}"));
+                record.run = None;
+                record.review = None;
+                record.detail = format!("run {run}");
             }
             (None, Some(batch)) if self.batch(batch).await?.is_none() => {
-                (record.batch, record.detail) = (None, format!("batch {batch}"));
+                record.batch = None;
+                record.detail = format!("batch {batch}");
             }
             _ => {}
         }

@@ -269,7 +269,8 @@ impl OperatorAction {
             Self::Ask { run, request, .. } => of_run("ask", run, cut(request)),
             Self::Note { run, review } => AuditRecord { review: *review, ..of_run("note", run, none) },
             Self::Start(start) => {
-                let saga = limits::name("a saga", &start.saga).is_ok().then(|| start.saga.clone());
+                let is_valid_name = limits::name("a saga", &start.saga).is_ok();
+                let saga = if is_valid_name { Some(start.saga.clone()) } else { None };
                 AuditRecord { saga, ..named("start", none) }
             }
             Self::RetryNow { run } => of_run("retry_now", run, none),

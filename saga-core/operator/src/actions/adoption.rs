@@ -18,9 +18,9 @@ impl Adopter for Operator {
         Box::pin(async move {
             let id = run.run;
             let record = AuditRecord { detail: evidence, ..self.audit_record("adopt", Some(id), reason) };
-            let unexplained = reason.trim().is_empty().then_some(Refusal::ReasonRequired);
+            let missing_reason = if reason.trim().is_empty() { Some(Refusal::ReasonRequired) } else { None };
             let allowed = self.require(Right::Adopt).and_then(|()| self.check_new_run(&run.tenant, &run.owner));
-            if let Some(refusal) = allowed.err().or(unexplained) {
+            if let Some(refusal) = allowed.err().or(missing_reason) {
                 return Ok(Err(self.record_refusal(record, refusal).await?.into()));
             }
             let written = self.write(Change::Begin(Box::new(run)), record).await?;

@@ -78,8 +78,9 @@ impl Operator {
         let mut execution = self.execution(Mode::Apply(plan), &plan.action, reason);
         // A run may complete another step between the plan of a cancel and this call, which changes the token. The
         // cancel undoes that step too, so its token is not compared.
-        execution.shown_token =
-            Some(plan.token.as_str()).filter(|_| !matches!(plan.action, OperatorAction::Cancel { .. }));
+        if !matches!(plan.action, OperatorAction::Cancel { .. }) {
+            execution.shown_token = Some(plan.token.as_str());
+        }
         self.execute(&plan.action, execution).await
     }
 
@@ -119,7 +120,8 @@ impl Operator {
     ) -> Result<Result<(ActionOutcome, bool), Refusal>, ClientError> {
         let scoped = conditions.key.as_ref().map(|key| self.scoped(key));
         let mut execution = self.execution(Mode::Perform, action, reason);
-        (execution.shown_token, execution.key) = (conditions.plan.as_deref(), scoped.as_ref());
+        execution.shown_token = conditions.plan.as_deref();
+        execution.key = scoped.as_ref();
         let Some(key) = &conditions.key else {
             return Ok(self.execute(action, execution).await?.map(|outcome| (outcome, false)));
         };

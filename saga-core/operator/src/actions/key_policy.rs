@@ -20,7 +20,7 @@ impl Operator {
             policies.push(KeyRegisters::read(shard, None).await?.policy()?);
         }
         policies.dedup();
-        Ok(policies.pop().filter(|_| policies.is_empty()))
+        Ok(if policies.len() == 1 { policies.pop() } else { None })
     }
 
     pub(super) async fn set_key_policy(&self, execution: &mut Execution<'_>, policy: KeyPolicy) -> ActionResult {
@@ -39,7 +39,9 @@ impl Operator {
         execution.add_to_token(&self.key_policy().await?);
         // A seed has no effect without the policy, so it can stay if the action is refused.
         for shard in shards {
-            if let Some(registers) = shard.registers().filter(|_| !matches!(execution.mode, Mode::Plan)) {
+            if let Some(registers) = shard.registers()
+                && !matches!(execution.mode, Mode::Plan)
+            {
                 create_seed(registers).await?;
             }
         }

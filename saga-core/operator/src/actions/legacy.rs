@@ -110,7 +110,10 @@ impl RestartLink {
     }
 
     fn decode(record: &AuditRecord) -> Option<RestartLink> {
-        match record.detail.split_once(" run ").filter(|_| record.action == RESTART)? {
+        if record.action != RESTART {
+            return None;
+        }
+        match record.detail.split_once(" run ")? {
             ("as", run) => run.parse().ok().map(RestartLink::To),
             ("from", run) => run.parse().ok().map(RestartLink::From),
             _ => None,

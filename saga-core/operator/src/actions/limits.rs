@@ -39,7 +39,8 @@ impl Operator {
             let max = LimitSetting::MAX;
             return refuse(Refusal::InvalidState(format!("a store holds at most {max} settings of limits: reset one")));
         }
-        let (by, at) = (self.id(), self.client.now().await?);
+        let by = self.id();
+        let at = self.client.now().await?;
         let setting = LimitSetting { limit: limit.to_owned(), key: key.map(str::to_owned), size, by, at };
         self.write_setting(execution, &LimitSetting::id(limit, key), Some(setting)).await
     }

@@ -25,7 +25,7 @@ struct Pause<'a> {
     record: &'a AuditRecord,
 }
 
-/// Omits the children that have completed, which can be thousands.
+/// Returns the children of a run, except those that have completed, which can be thousands.
 fn unfinished_children(run: &Run) -> Vec<RunId> {
     let children = run.steps().filter_map(|(_, step)| step.child.filter(|child| child.gone || step.output().is_none()));
     children.map(|child| child.run).collect()
@@ -299,7 +299,8 @@ impl OperatorClient {
                     run.phase,
                     RunPhase::Forward | RunPhase::Ended(End::Completed { .. } | End::Abandoned { .. })
                 );
-            if !keeps_effects || run.has_lost(call) || !run.step(call).is_some_and(is_relied_on) {
+            let relies_on_call = keeps_effects && !run.has_lost(call) && run.step(call).is_some_and(is_relied_on);
+            if !relies_on_call {
                 break;
             }
             next = run.parent.map(|parent| parent.run);

@@ -59,11 +59,14 @@ impl ActionPlan {
     /// # Errors
     /// Returns the refusal. A missing permission takes precedence, followed by a missing or oversized reason.
     pub fn check(&self, reason: &str) -> Result<(), Refusal> {
+        let lacks_permission =
+            matches!(&self.refusal, Some(Refusal::Forbidden { right, .. }) if *right == self.action.right());
+        if !lacks_permission {
+            check_reason(&self.action, reason)?;
+        }
         match &self.refusal {
-            Some(forbidden @ Refusal::Forbidden { right, .. }) if *right == self.action.right() => {
-                Err(forbidden.clone())
-            }
-            other => check_reason(&self.action, reason).and(other.clone().map_or(Ok(()), Err)),
+            Some(refusal) => Err(refusal.clone()),
+            None => Ok(()),
         }
     }
 

@@ -70,8 +70,8 @@ impl Operator {
         if compared > 0 {
             execution.record.detail += &format!(", unguarded runs compared: {compared}");
         }
-        // A run has changed in the lost period, and now sleeps. Workers wake such runs only until the finish, and a
-        // forced finish does not wait for that. Waking them is harmless if the finish then fails.
+        // Wake the sleeping runs that have changed in the lost period. Workers do that only until the finish, and a
+        // forced finish does not wait for them. Waking these runs is harmless if the finish then fails.
         if force && !matches!(execution.mode, Mode::Plan) {
             self.engine().wake_changed_runs(recovery.lost).await?;
         }
@@ -79,8 +79,9 @@ impl Operator {
         self.write_state(execution, StateChange::replace(&stored, &recovery)).await
     }
 
-    /// A script finishes a recovery a second after starting it. A worker that has not read the recovery yet could then
-    /// continue a restored run after the checks of the finish.
+    /// Waits until every worker has had time to read the recovery. Suppose that a script finishes a recovery a second
+    /// after starting it. A worker that has not read it yet could continue a restored run after the checks of the
+    /// finish.
     async fn wait_until_workers_know(&self, recovery: &Recovery) -> ActionResult<()> {
         let remaining = recovery.lost.until.plus(PROPAGATION).since(self.client.now().await?);
         tokio::time::sleep(remaining.min(PROPAGATION)).await;

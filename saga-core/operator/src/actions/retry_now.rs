@@ -30,7 +30,7 @@ impl Operator {
         // The first request, if it is for the run itself, is written with the audit record. The others follow it.
         let mut requests = requests.into_iter().peekable();
         let change = match requests.next_if(|(member, _)| *member == run) {
-            Some((_, own)) => Change::Post(self.directive_post(run, &own, &execution.record)?),
+            Some((_, request)) => Change::Post(self.directive_post(run, &request, &execution.record)?),
             None => Change::Record,
         };
         let outcome = self.finish(execution, change).await?;
@@ -54,8 +54,7 @@ impl Operator {
         if !found.is_empty() {
             return Ok(Ok(found));
         }
-        let is_stopped = run.open_review().is_some() || run.paused().is_some();
-        let breaker = if is_stopped { None } else { family.find_map(awaited_breaker) };
+        let breaker = if is_stopped(run) { None } else { family.find_map(awaited_breaker) };
         Ok(Err(match breaker {
             Some(name) => format!("the run waits at the circuit breaker `{name}`, and continues by itself"),
             None => reason_without_backoff(run).to_owned(),
@@ -65,7 +64,11 @@ impl Operator {
 
 fn awaited_breaker(run: &Run) -> Option<&str> {
     let wait = run.breaker_waits().next()?;
-    (run.open_review().is_none() && run.paused().is_none()).then_some(wait.hold.breaker.as_str())
+    if is_stopped(run) { None } else { Some(wait.hold.breaker.as_str()) }
+}
+
+fn is_stopped(run: &Run) -> bool {
+    run.open_review().is_some() || run.paused().is_some()
 }
 
 fn reason_without_backoff(run: &Run) -> &'static str {

@@ -65,7 +65,8 @@ impl Operator {
         if let (Decision::Escalate { owner }, Some(_)) = (decision, &row.assignee) {
             // Clear the assignee, who belongs to the previous owner's team. Ignore a refusal, which only means that the
             // review has ended.
-            let (action, detail) = ("assign".to_owned(), format!("to nobody: it went to {owner}"));
+            let action = "assign".to_owned();
+            let detail = format!("to nobody: it went to {owner}");
             let record = AuditRecord { action, detail, seen: None, batch: None, ..execution.record.clone() };
             drop(self.write(Change::Assign { run, review, to: None }, record).await?);
         }
@@ -79,8 +80,9 @@ impl Operator {
         row: &ListedReview,
         action: Action,
     ) -> ActionResult<()> {
-        let (run, is_blocking) = (row.review.run, !ReviewKind::of(row.review.review).is_non_blocking());
-        execution.details.journal_length = is_blocking.then_some(row.length);
+        let run = row.review.run;
+        let is_blocking = !ReviewKind::of(row.review.review).is_non_blocking();
+        execution.details.journal_length = if is_blocking { Some(row.length) } else { None };
         execution.details.proposal = row.proposal.as_ref().map(|proposal| proposal.at);
         // After a rewind, another review can have the same number.
         execution.add_to_token(&row.review.opened.0);
@@ -128,10 +130,12 @@ impl Operator {
         row: &ListedReview,
         decision: Decision,
     ) -> ActionResult {
-        let (run, review, action) = (row.review.run, row.review.review, decision.action());
-        if let Some(own) = row.proposal.as_ref().filter(|proposal| self.is_self(&proposal.by)) {
+        let run = row.review.run;
+        let review = row.review.review;
+        let action = decision.action();
+        if let Some(earlier) = row.proposal.as_ref().filter(|proposal| self.is_self(&proposal.by)) {
             let message =
-                format!("you have proposed {} already: withdraw that first, to propose something else", own.action);
+                format!("you have proposed {} already: withdraw that first, to propose something else", earlier.action);
             return refuse(Refusal::InvalidState(message));
         }
         if let Some(Proposal { by, at, action, .. }) = row.proposal.clone() {
@@ -256,7 +260,8 @@ impl Operator {
         by: &str,
         note: &str,
     ) -> ActionResult {
-        let (run, review) = (row.review.run, row.review.review);
+        let run = row.review.run;
+        let review = row.review.review;
         if ReviewKind::of(review).is_discrepancy() {
             let change = match decision {
                 Decision::Escalate { owner } => {
@@ -278,7 +283,9 @@ impl Operator {
             return refuse(self.moved_on(run).await?);
         }
         let mut record = execution.proceed()?;
-        record.seen = record.seen.filter(|_| is_blocking);
+        if !is_blocking {
+            record.seen = None;
+        }
         let mut tries = 1;
         loop {
             let kind = if review == QUARANTINE_REVIEW {
@@ -293,14 +300,13 @@ impl Operator {
             let command =
                 Command::Decide { review, decision: decision.clone(), by: by.to_owned(), note: note.to_owned() };
             let post = Change::Post(self.inbox_post(execution, run, kind, command, note)?);
-            match self
-                .write_decisive(execution, post, record.clone(), Accepted::Decided { run, review, seen: row.length })
-                .await?
-            {
+            let outcome = Accepted::Decided { run, review, seen: row.length };
+            match self.write_decisive(execution, post, record.clone(), outcome).await? {
                 // The quarantined run received an inbox item while the decision was being prepared. Prepare it again.
                 Err(Refused::InboxMoved { .. }) if tries < MAX_TRIES => tries += 1,
                 written => {
-                    if written.is_ok() && review == QUARANTINE_REVIEW && *decision == Decision::Abandon {
+                    let abandons_quarantined_run = review == QUARANTINE_REVIEW && *decision == Decision::Abandon;
+                    if written.is_ok() && abandons_quarantined_run {
                         saga_engine::telemetry::run_log::log_abandoned(run, &row.definition.saga, by);
                     }
                     return self.explain(written, run, review).await;
@@ -354,8 +360,13 @@ pub(super) fn check_seen_proposal(seen: Option<Timestamp>, open: Option<Timestam
     if seen.is_some() && seen != open { Err(Stop::outdated("that proposal is no longer open")) } else { Ok(()) }
 }
 
+/// Refuses a review that is settled, or whose decision waits for a worker to carry it out.
 fn check_undecided(row: &ListedReview) -> Result<(), Refusal> {
-    let requested = || row.review.requested.clone().map(|(by, at)| ("a decision".to_owned(), by, at));
-    let decided = row.review.settled.clone().or_else(requested);
-    decided.map_or(Ok(()), |(what, by, at)| Err(Refusal::AlreadyDone { by, at, what }))
+    if let Some((what, by, at)) = row.review.settled.clone() {
+        return Err(Refusal::AlreadyDone { by, at, what });
+    }
+    if let Some((by, at)) = row.review.requested.clone() {
+        return Err(Refusal::AlreadyDone { by, at, what: "a decision".to_owned() });
+    }
+    Ok(())
 }

@@ -25,7 +25,10 @@ impl Operator {
         if let Some(message) = &preview.refused {
             return refuse(Refusal::InvalidState(message.clone()));
         }
-        if seen.calls.is_some_and(|calls| calls != preview.calls) || (seen.two_people && !preview.two_people) {
+        let has_other_calls = seen.calls.is_some_and(|calls| calls != preview.calls);
+        // The operator expects a second person to be involved, but the rewind would now take effect at once.
+        let no_longer_needs_two = seen.two_people && !preview.two_people;
+        if has_other_calls || no_longer_needs_two {
             return refuse(Refusal::Stale(
                 "the run has moved on since the preview: preview it again, or pause it first".to_owned(),
             ));
@@ -62,9 +65,9 @@ impl Operator {
         let proposal = RewindProposal { by: self.id(), at: now, why: record.why.clone() };
         let state = state.set(&preview.target(), Some(proposal)).or_else(refuse)?;
         // Return the time that previews will show: the stored proposal's time, or else the audit record's.
-        let stored_at = state.is_some().then_some(now);
+        let is_stored = state.is_some();
         let audited_at = self.commit_with_state(Change::Record, state, record).await?;
-        Ok(ActionOutcome::Proposed { at: stored_at.unwrap_or(audited_at) })
+        Ok(ActionOutcome::Proposed { at: if is_stored { now } else { audited_at } })
     }
 
     pub(super) async fn withdraw_rewind_proposal(

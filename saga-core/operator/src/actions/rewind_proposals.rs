@@ -62,7 +62,7 @@ impl ProposalState {
         if let Some(RewindProposal { by, at, why }) = proposal {
             proposals.push(StoredProposal { to, step, calls, by, at, reason: why });
         }
-        slot.set((!proposals.is_empty()).then_some(&Proposals(proposals)))
+        if proposals.is_empty() { slot.set(None) } else { slot.set(Some(&Proposals(proposals))) }
     }
 }
 
@@ -72,7 +72,8 @@ impl Operator {
         if !preview.two_people || preview.refused.is_some() {
             return Ok(ProposalState(None));
         }
-        let (state, target) = (ProposalState(self.run_state(preview.run).await?), preview.target());
+        let state = ProposalState(self.run_state(preview.run).await?);
+        let target = preview.target();
         let log = RewindLog::read(&self.client, Some(preview.run)).await?;
         let stored = state.proposals().pending(preview.run).find(|pending| pending.target == target);
         let found = stored.filter(|pending| !log.overrides(pending));

@@ -59,7 +59,8 @@ impl Operator {
         self.is_paused(run).await
     }
 
-    /// A cancel ends a pause, during which an operator may be undoing an effect by hand.
+    /// Checks that the principal may cancel a paused run. An operator may have paused it to undo an effect by hand.
+    /// A cancel ends the pause, and the run would then undo that effect as well.
     fn may_end_pauses(&self) -> Result<(), Refusal> {
         self.role().require(Right::Act, "cancel a run while it or one of its children is paused")
     }

@@ -176,7 +176,8 @@ impl Operator {
     /// Performs [`OperatorAction::Restart`], and returns the new run. Every call starts another run. For an idempotent
     /// restart, use [`Operator::start_again_once`].
     pub async fn start_again(&self, run: RunId, inputs: &str, key: Option<&str>, why: &str) -> Yields<RunId> {
-        let (input, key) = (inputs.to_owned(), key.map(str::to_owned));
+        let input = inputs.to_owned();
+        let key = key.map(str::to_owned);
         self.started_by(A::Restart { run, input, key, seen_restarts: None }, why).await
     }
 
@@ -189,7 +190,8 @@ impl Operator {
         why: &str,
         seen: usize,
     ) -> Yields<RunId> {
-        let (input, key) = (inputs.to_owned(), key.map(str::to_owned));
+        let input = inputs.to_owned();
+        let key = key.map(str::to_owned);
         self.started_by(A::Restart { run, input, key, seen_restarts: Some(seen) }, why).await
     }
 

@@ -177,14 +177,20 @@ impl Operator {
             return Ok(Err(Refusal::InvalidInput(message)));
         }
         let checked = self.client.check_described(&definition, &start.input).await?;
-        let names =
-            [("a tenant", Some(&start.tenant).filter(|tenant| !tenant.is_empty())), ("a key", start.key.as_ref())];
-        let invalid = names.into_iter().find_map(|(what, name)| limits::name(what, name?).err());
-        Ok(checked.and_then(|input| invalid.map_or(Ok((definition, input)), |refused| Err(refused.into()))))
+        Ok(checked.and_then(|input| {
+            if !start.tenant.is_empty() {
+                limits::name("a tenant", &start.tenant)?;
+            }
+            if let Some(key) = &start.key {
+                limits::name("a key", key)?;
+            }
+            Ok((definition, input))
+        }))
     }
 
     pub(super) async fn start_run(&self, execution: &mut Execution<'_>, start: &NewStart) -> ActionResult {
-        let ((definition, input), key) = (self.check_start(start).await??, start.key.as_deref());
+        let (definition, input) = self.check_start(start).await??;
+        let key = start.key.as_deref();
         execution.details.version = Some(definition.version);
         execution.record.detail = format!("v{}", definition.version);
         let seed = self.check_key(&start.tenant, key).await??;
@@ -198,12 +204,14 @@ impl Operator {
         let record = AuditRecord { run: Some(run), ..execution.proceed()? };
         let (owner, deadline) = self.owner_and_deadline(&definition).await?;
         let priority = start.priority.or(self.declared_priority(&definition).await?);
-        let (context, tenant) = (start.context.clone(), start.tenant.clone());
+        let context = start.context.clone();
+        let tenant = start.tenant.clone();
         let spec = RunSpec { run, definition, owner, deadline, priority, context, tenant, key, input: &input };
         self.create_run(execution, spec, record).await
     }
 
-    /// Without an `input`, uses the stored one, and only if that cannot repeat an effect.
+    /// Starts a new run in place of `old`. Without an `input`, it uses the stored one, but only if that cannot repeat
+    /// an effect. `seen` is the number of earlier restarts that the operator knows of.
     pub(super) async fn restart_run(
         &self,
         execution: &mut Execution<'_>,
@@ -308,18 +316,19 @@ impl Operator {
     async fn restart_key(&self, old: &RunRow) -> Result<Option<String>, ClientError> {
         let key = format!("{}.restart", old.key);
         let is_valid = old.key != old.run.to_string() && limits::name("a key", &key).is_ok();
-        Ok((is_valid && self.check_key(&old.tenant, Some(&key)).await?.is_ok()).then_some(key))
+        let is_usable = is_valid && self.check_key(&old.tenant, Some(&key)).await?.is_ok();
+        Ok(if is_usable { Some(key) } else { None })
     }
 
     /// Returns the number of a run's restarts, or a refusal if that number exceeds `seen`.
     async fn count_restarts(&self, run: RunId, seen: usize) -> Checked<usize> {
         let restarts = self.restarts(run).await?;
-        Ok(match restarts.last().filter(|_| restarts.len() > seen).cloned() {
-            Some(Restart { run, by, at }) => {
-                Err(Refusal::AlreadyDone { by, at, what: format!("start again as run {run}") })
-            }
-            None => Ok(restarts.len()),
-        })
+        if restarts.len() > seen
+            && let Some(Restart { run, by, at }) = restarts.last().cloned()
+        {
+            return Ok(Err(Refusal::AlreadyDone { by, at, what: format!("start again as run {run}") }));
+        }
+        Ok(Ok(restarts.len()))
     }
 
     async fn create_run(&self, execution: &Execution<'_>, spec: RunSpec<'_>, record: AuditRecord) -> ActionResult {
@@ -339,7 +348,7 @@ impl Operator {
             return self.key_taken(key, row.run).await.map(Err);
         }
         let registers = self.client.store.key_registers(tenant, key).await?;
-        // Only a remembered key is worth reading the store's clock.
+        // Check at time zero first, when nothing has expired. If the key is free even then, the clock need not be read.
         if registers.check_key(tenant, key, Timestamp(0)).is_err()
             && let Err(refused) = registers.check_key(tenant, key, self.client.now().await?)
         {

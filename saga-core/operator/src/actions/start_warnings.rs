@@ -60,13 +60,18 @@ impl Operator {
     }
 
     async fn recent_start(&self, start: &NewStart, input: &str) -> Result<Option<StartWarning>, ClientError> {
-        let (store, since) = (&self.client.store, self.client.now().await?.minus(RECENT));
-        let (actor, action) = (Some(self.id()), Some("start".to_owned()));
+        let store = &self.client.store;
+        let since = self.client.now().await?.minus(RECENT);
+        let actor = Some(self.id());
+        let action = Some("start".to_owned());
         let filter = AuditFilter { actor, action, newest_first: true, ..AuditFilter::default() };
         let wanted = Payload::from_bytes(input.as_bytes());
         for record in store.audit(filter, 0, RECENT_STARTS).await?.into_iter().map(|entry| entry.recorded) {
             let is_candidate = record.at >= since && record.deed.saga.as_ref() == Some(&start.saga);
-            let Some(run) = record.deed.run.filter(|_| is_candidate && record.refused.is_none()) else { continue };
+            if !is_candidate || record.refused.is_some() {
+                continue;
+            }
+            let Some(run) = record.deed.run else { continue };
             let first =
                 store.journal(run, 0, 1).await?.pop().and_then(|first| codec::decode(&first, self.encoding()).ok());
             if matches!(first, Some(Entry::Started { tenant, inputs, .. }) if tenant == start.tenant && inputs.same_value(&wanted))

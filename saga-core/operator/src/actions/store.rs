@@ -55,7 +55,9 @@ impl Operator {
     ) -> ActionResult {
         limits::deed(&execution.record).or_else(refuse)?;
         let row = self.find_schedule(name).await?;
-        let (by, reason, now) = (self.id(), execution.reason().to_owned(), self.client.now().await?);
+        let by = self.id();
+        let reason = execution.reason().to_owned();
+        let now = self.client.now().await?;
         let after =
             self.engine().preview_schedule_action(&row, change, (&by, &reason), now).await.map_err(schedule_refusal)?;
         // The declaration and the pause. The rest of the stored plan changes whenever a run starts.
@@ -105,7 +107,8 @@ impl Operator {
     }
 
     pub(super) async fn remove_runs(&self, execution: &Execution<'_>, runs: &[RunId]) -> ActionResult {
-        let (record, now) = (execution.proceed()?, self.client.now().await?);
+        let record = execution.proceed()?;
+        let now = self.client.now().await?;
         self.expire_run_states().await;
         removed(self.client.store.remove(runs.to_vec(), record).await?, now)
     }

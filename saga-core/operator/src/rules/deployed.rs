@@ -44,8 +44,8 @@ impl OperatorClient {
         let workers = self.workers_to_follow(&candidates).await?;
         let rows = workers.into_iter().flat_map(|worker| worker.definitions);
         let mut deployed = Vec::from_iter(rows.filter(|row| candidates.contains(row)));
-        // A release adds a step to a part, and its workers also have the earlier revision of the same version, to
-        // continue its runs. A new run of that revision would skip the step.
+        // Suppose that a release adds a step to a part. Its workers also have the earlier revision of the same version,
+        // to continue its runs. A new run of that revision would skip the step, so the revisions are ranked.
         let mut ranks = HashMap::new();
         for row in &candidates {
             let shares_version = deployed.iter().any(|other| other.version == row.version && other != row);

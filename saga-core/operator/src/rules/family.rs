@@ -61,7 +61,7 @@ impl Member {
         let kept = self.run.steps().filter(|(call, step)| {
             let is_no_undo =
                 self.promise(&step.step).is_some_and(|promise| promise.reversibility == Reversibility::Kept);
-            // An email times out, and its `no_undo` step fails without anyone finding out whether it was sent.
+            // For example, an email times out, and its `no_undo` step fails. Nobody finds out whether it was sent.
             let has_failed_in_doubt = step.output().is_none() && step.first_unknown.is_some() && step.settled.is_some();
             is_no_undo && (step.kept || has_failed_in_doubt) && !self.run.is_rewound(*call)
         });
@@ -74,9 +74,9 @@ impl Member {
         if !is_running {
             return Vec::new();
         }
-        let own = self.definition.iter().flat_map(|definition| &definition.steps);
-        let own = own.filter(|promise| promise.reversibility == Reversibility::Kept).map(|promise| &promise.step);
-        own.chain(&self.values.staying_in_children).collect()
+        let steps = self.definition.iter().flat_map(|definition| &definition.steps);
+        let no_undo_steps = steps.filter(|promise| promise.reversibility == Reversibility::Kept);
+        no_undo_steps.map(|promise| &promise.step).chain(&self.values.staying_in_children).collect()
     }
 }
 
@@ -175,7 +175,7 @@ impl OperatorClient {
             return Ok(Some(row));
         }
         let Some(latest) = self.store.find(&row.tenant, start_key).await? else { return Ok(None) };
-        // The endless saga has ended and given up its start key, so an unrelated run may have that key now.
+        // If the endless saga has ended and given up its start key, an unrelated run may have that key now.
         let own_first_turn = self.client.first_turn_of(earlier).await?;
         let its_first_turn = self.client.first_turn_of(latest.run).await?;
         let began_elsewhere = own_first_turn.is_some() && its_first_turn.is_some() && own_first_turn != its_first_turn;

@@ -105,7 +105,8 @@ struct Candidate {
 
 impl Candidate {
     fn is_behind(&self, run: &Run, recovery: &Recovery) -> bool {
-        // A run waits for a signal, with a timeout next month. By itself, it cannot have gone on in the lost period.
+        // For example, a run that waits for a signal, with a timeout next month, cannot have continued by itself in
+        // the lost period.
         let has_nothing_to_do = self.is_idle && run.waits_beyond(recovery.lost) && !run.has_unchecked_changes(recovery);
         run.is_affected_by(recovery) && !has_nothing_to_do
     }

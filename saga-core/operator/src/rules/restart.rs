@@ -76,8 +76,9 @@ impl OperatorClient {
         Ok(journals.iter().flatten().any(|entry| entry.kind == "detached"))
     }
 
-    /// A bank reports a payout that the journal records as not applied, and an operator settles that discrepancy. The
-    /// decision does not say whether the payout was reversed or accepted, so a settled review counts too.
+    /// Returns whether the run has a review about a discrepancy, even a settled one. For example, a bank reports a
+    /// payout that the journal records as not applied, and an operator settles the review. That decision does not say
+    /// whether the payout was reversed or accepted.
     async fn was_ever_contradicted(&self, run: RunId) -> Result<bool, ClientError> {
         let reason = Some(Reason::Discrepancy);
         let disputes = ReviewFilter { run: Some(run), reason, settled: true, ..ReviewFilter::default() };
