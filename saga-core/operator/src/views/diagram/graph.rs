@@ -87,7 +87,8 @@ impl<'a> Graph<'a> {
 
     /// Returns the nodes to which the accepted edges lead from the start.
     pub(super) fn reachable(&self, accepts: impl Fn(usize) -> bool) -> BTreeSet<usize> {
-        let (mut reached, mut pending) = (BTreeSet::new(), vec![0]);
+        let mut reached = BTreeSet::new();
+        let mut pending = vec![0];
         while let Some(node) = pending.pop() {
             let edges = self.next.get(node).into_iter().flatten().filter(|edge| accepts(**edge));
             pending.extend(edges.map(|edge| self.target(*edge)).filter(|target| reached.insert(*target)));
@@ -141,9 +142,9 @@ impl<'a> Graph<'a> {
         let (mut branches, mut last_reached): (Vec<Vec<usize>>, usize) = (Vec::new(), fork);
         for entry in entries {
             let mut node = self.target(entry);
-            match branches.last_mut().filter(|_| node <= last_reached) {
-                Some(branch) => branch.push(entry),
-                None => branches.push(vec![entry]),
+            match branches.last_mut() {
+                Some(branch) if node <= last_reached => branch.push(entry),
+                _ => branches.push(vec![entry]),
             }
             last_reached = last_reached.max(node);
             while node <= last_reached {

@@ -35,7 +35,8 @@ fn describe(pattern: &str, signal: Option<&str>) -> Option<String> {
     let fields = split(fields.strip_suffix([')', '}']).unwrap_or(fields), ",");
     let field = |field: &&str| match split(field, " : ")[..] {
         [name, value] => Some(format!("{name} is {}", describe(value, None)?)),
-        _ => describe(field, signal.filter(|_| *field != "None")),
+        _ if *field == "None" => describe(field, None),
+        _ => describe(field, signal),
     };
     let fields = if pattern == path { Vec::new() } else { Vec::from_iter(fields.iter().map(field)) };
     let content = Vec::from_iter(fields.iter().flatten().cloned()).join(", ");
@@ -64,7 +65,11 @@ fn is_binding(name: &str) -> bool {
 
 /// Splits a text at each separator that is outside brackets and strings.
 fn split<'a>(text: &'a str, separator: &str) -> Vec<&'a str> {
-    let (mut parts, mut start, mut depth, mut is_quoted, mut is_escaped) = (Vec::new(), 0, 0, false, false);
+    let mut parts = Vec::new();
+    let mut start = 0;
+    let mut depth = 0;
+    let mut is_quoted = false;
+    let mut is_escaped = false;
     for (index, character) in text.char_indices() {
         match character {
             _ if std::mem::take(&mut is_escaped) => {}

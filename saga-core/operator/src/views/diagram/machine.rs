@@ -137,7 +137,8 @@ impl<'a> Machine<'a> {
     }
 
     fn follow(&self, mut state: State, edge: usize, frame: Option<FrameId>) -> Transitions {
-        let (node, passes) = (self.graph.target(edge), Event { edge: Some(edge), call: None });
+        let node = self.graph.target(edge);
+        let passes = Event { edge: Some(edge), call: None };
         if let Some(id @ (_, fork)) = frame
             && self.graph.forks.get(&fork).is_some_and(|known| !(fork + 1..known.joined).contains(&node))
         {
@@ -172,7 +173,8 @@ impl<'a> Machine<'a> {
     }
 
     fn call(&self, mut state: State, edge: usize, frame: Option<FrameId>) -> Transitions {
-        let (node, mut next) = (self.graph.target(edge), Vec::new());
+        let node = self.graph.target(edge);
+        let mut next = Vec::new();
         let role = self.graph.roles[node];
         // One `undo` has a further node for each step whose evidence the undone step consumed.
         if let (Role::Undo(_), Role::Undo(Some(step))) = (self.graph.roles[self.graph.source(edge)], role)
@@ -275,16 +277,19 @@ impl<'a> Machine<'a> {
         let mut closed = vec![Some(id)];
         state.frames.retain(|frame| {
             let is_inside = closed.contains(&frame.parent);
-            closed.extend(is_inside.then_some(Some(frame.id)));
+            if is_inside {
+                closed.push(Some(frame.id));
+            }
             !is_inside && frame.id != id
         });
         let losers: Vec<usize> =
             state.blocked.extract_if(.., |(_, thread)| closed.contains(&thread.frame)).map(|(call, _)| call).collect();
         // The calls that are still blocked in the frame lose. This path is possible only if the journal agrees.
         let joining = self.graph.next[fork.joined - 1].first().copied();
-        let Some(edge) = failure.or(joining).filter(|_| losers.iter().all(|call| self.calls[*call].has_lost)) else {
+        let Some(edge) = failure.or(joining) else { return Vec::new() };
+        if !losers.iter().all(|call| self.calls[*call].has_lost) {
             return Vec::new();
-        };
+        }
         let thread = Thread { action: Action::Follow(edge), frame: parent };
         if fork.is_race {
             self.withdraw(state, thread, !losers.is_empty())
@@ -303,7 +308,9 @@ impl<'a> Machine<'a> {
             waiting.made += 1;
             next.push(waiting);
         }
-        next.extend((!is_required).then(|| state.with(thread.action, thread.frame)));
+        if !is_required {
+            next.push(state.with(thread.action, thread.frame));
+        }
         next
     }
 }

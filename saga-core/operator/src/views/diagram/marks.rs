@@ -95,22 +95,14 @@ pub(super) fn marks(
     let all = calls(run, entries);
     let current: Vec<Call<'_>> = all.iter().filter(|call| !run.is_rewound(call.number)).copied().collect();
     let found = agreement(graph, &current, ending(run));
-    // Rewound calls are not on the current path. Place them by matching the calls as they were before each rewind.
-    let mut rewound = BTreeMap::new();
-    let rewinds = run.withdrawn();
-    for (index, range) in rewinds.iter().enumerate().skip(rewinds.len().saturating_sub(MARKED_REWINDS)) {
-        let was_current = |call: &&Call<'_>| {
-            call.number.0 + 1 < range.end && !rewinds[..index].iter().any(|earlier| earlier.contains(&call.number.0))
-        };
-        let before: Vec<Call<'_>> = all.iter().filter(was_current).copied().collect();
-        let places = agreement(graph, &before, Ending::Open).places;
-        rewound.extend(places.into_iter().filter(|(call, _)| range.contains(&call.0)));
-    }
+    let rewound = place_rewound_calls(graph, run, &all);
     // Group the calls by node, and derive the mark of each node from its calls.
     let mut placed = vec![Vec::new(); graph.roles.len()];
     for (&call, places) in rewound.iter().chain(&found.places) {
         let call = Placed { call, visit: visit(run, call, children), is_certain: places.len() == 1 };
-        places.iter().for_each(|node| placed[*node].push(call));
+        for node in places {
+            placed[*node].push(call);
+        }
     }
     let mark = |(node, calls): (usize, &Vec<Placed>)| match (graph.roles[node], found.nodes.contains(&node)) {
         (Role::End(Shape::Ended), true) if matches!(run.ended(), Some(End::Refused { .. })) => {
@@ -122,13 +114,33 @@ pub(super) fn marks(
     let mut marks = Vec::from_iter(placed.iter().enumerate().map(mark));
     // The start of the `after_undo` saga is not a call, so only its journal entry shows it.
     if entries.iter().any(|entry| entry.kind == "detached" && entry.call.is_none()) {
-        let after_undo = marks.iter_mut().zip(&graph.roles).filter(|(_, role)| **role == Role::AfterUndo);
-        after_undo.for_each(|(mark, _)| mark.visit = Some(Visit::Passed));
+        for (mark, role) in marks.iter_mut().zip(&graph.roles) {
+            if *role == Role::AfterUndo {
+                mark.visit = Some(Visit::Passed);
+            }
+        }
     }
-    if run.ended().is_none() && run.cause.is_none() && marks.iter().all(|mark| mark.here.is_none()) {
+    let goes_forward = run.ended().is_none() && run.cause.is_none();
+    if goes_forward && marks.iter().all(|mark| mark.here.is_none()) {
         mark_between_calls(&mut marks, &current, &found);
     }
     (marks, found)
+}
+
+/// Returns the places of the calls that the latest rewinds have withdrawn. Those calls are not on the current path, so
+/// this matches the calls as they were before each rewind.
+fn place_rewound_calls(graph: &Graph<'_>, run: &Run, all: &[Call<'_>]) -> BTreeMap<CallNumber, BTreeSet<usize>> {
+    let mut rewound = BTreeMap::new();
+    let rewinds = run.withdrawn();
+    for (index, range) in rewinds.iter().enumerate().skip(rewinds.len().saturating_sub(MARKED_REWINDS)) {
+        let was_current = |call: &&Call<'_>| {
+            call.number.0 + 1 < range.end && !rewinds[..index].iter().any(|earlier| earlier.contains(&call.number.0))
+        };
+        let before: Vec<Call<'_>> = all.iter().filter(was_current).copied().collect();
+        let places = agreement(graph, &before, Ending::Open).places;
+        rewound.extend(places.into_iter().filter(|(call, _)| range.contains(&call.0)));
+    }
+    rewound
 }
 
 /// Marks the position of a run that has no open call, such as a paused run or a completed child.
@@ -138,15 +150,18 @@ fn mark_between_calls(marks: &mut [Mark], calls: &[Call<'_>], found: &Agreement)
         return;
     }
     let placed = calls.iter().filter(|call| matches!(call.operation, Operation::Node(_)) && !call.has_lost);
-    let start = BTreeSet::from([0]);
-    let last = placed.max_by_key(|call| call.settled).map_or(Some(&start), |call| found.places.get(&call.number));
-    if let Some(mark) = last.and_then(only).and_then(|node| marks.get_mut(node)) {
+    let last_node = match placed.max_by_key(|call| call.settled) {
+        Some(last_call) => found.places.get(&last_call.number).and_then(only_place),
+        // The run is still at its start.
+        None => Some(0),
+    };
+    if let Some(mark) = last_node.and_then(|node| marks.get_mut(node)) {
         mark.here = Some(Here::After);
     }
 }
 
-fn only(places: &BTreeSet<usize>) -> Option<usize> {
-    places.first().copied().filter(|_| places.len() == 1)
+fn only_place(places: &BTreeSet<usize>) -> Option<usize> {
+    if places.len() == 1 { places.first().copied() } else { None }
 }
 
 /// A call that was, or may have been, made at a node.
@@ -157,37 +172,68 @@ struct Placed {
     is_certain: bool,
 }
 
+impl Placed {
+    /// Returns whether the call still needs work: its visit is `Waiting`, or one that needs more attention.
+    fn is_open(&self, run: &Run) -> bool {
+        run.ended().is_none() && self.visit <= Visit::Waiting
+    }
+}
+
 /// Combines the calls at one node. `is_reached` says whether every path that explains the journal passes the node.
 fn mark_node(run: &Run, calls: &[Placed], is_reached: bool) -> Mark {
-    let is_open = |placed: &Placed| run.ended().is_none() && placed.visit <= Visit::Waiting;
-    let current = || calls.iter().filter(|placed| !run.is_rewound(placed.call));
-    let is_superseded = |placed: &Placed| is_reached && run.is_rewound(placed.call) && !is_open(placed);
-    // The items of a race share their nodes, and its losers are expected to be stopped.
-    let rank = |placed: &&Placed| (!is_open(placed) && run.has_lost(placed.call), placed.visit, Reverse(placed.call));
-    let shown = calls.iter().filter(|placed| placed.is_certain && !is_superseded(placed)).min_by_key(rank);
-    let mut candidates = BTreeSet::from_iter(current().filter(|placed| !placed.is_certain).map(|placed| placed.visit));
-    let mut mark = Mark { is_possible: !is_reached && !candidates.is_empty(), ..Mark::default() };
-    if candidates.is_empty() {
-        current().for_each(|placed| *mark.calls.entry(placed.visit).or_default() += 1);
+    let current = Vec::from_iter(calls.iter().filter(|placed| !run.is_rewound(placed.call)));
+    // The outcomes of the calls that may have been made here, or at another node.
+    let uncertain = BTreeSet::from_iter(current.iter().filter(|placed| !placed.is_certain).map(|placed| placed.visit));
+    let shown = call_to_show(run, calls, is_reached);
+
+    let mut mark = Mark { is_possible: !is_reached && !uncertain.is_empty(), ..Mark::default() };
+    // The calls can be counted only if all of them are certain.
+    if uncertain.is_empty() {
+        for placed in current {
+            *mark.calls.entry(placed.visit).or_default() += 1;
+        }
     }
-    candidates.extend(shown.map(|placed| placed.visit));
-    mark.visit = match shown {
-        Some(shown) if shown.visit < Visit::Ambiguous => Some(shown.visit),
-        None if !is_reached => None,
-        _ if candidates.len() > 1 => Some(Visit::Ambiguous),
-        _ => Some(candidates.first().copied().unwrap_or(Visit::Passed)),
-    };
+    mark.visit = visit_of_node(shown.map(|placed| placed.visit), uncertain, is_reached);
     mark.child = shown.and_then(|placed| Some(run.step(placed.call)?.child?.run));
-    mark.here =
-        if shown.is_some_and(is_open) { Some(Here::At) } else { calls.iter().any(is_open).then_some(Here::Perhaps) };
+    if shown.is_some_and(|placed| placed.is_open(run)) {
+        mark.here = Some(Here::At);
+    } else if calls.iter().any(|placed| placed.is_open(run)) {
+        mark.here = Some(Here::Perhaps);
+    }
     mark
+}
+
+/// Returns the certain call that needs the most attention. Among equals, that is the latest.
+fn call_to_show<'a>(run: &Run, calls: &'a [Placed], is_reached: bool) -> Option<&'a Placed> {
+    // If the current path passes the node too, a rewound call matters only while it is open.
+    let is_superseded = |placed: &Placed| is_reached && run.is_rewound(placed.call) && !placed.is_open(run);
+    let candidates = calls.iter().filter(|placed| placed.is_certain && !is_superseded(placed));
+    candidates.min_by_key(|placed| {
+        // The items of a race share their nodes. Its losers are expected to be stopped, so they come last.
+        let is_finished_loser = !placed.is_open(run) && run.has_lost(placed.call);
+        (is_finished_loser, placed.visit, Reverse(placed.call))
+    })
+}
+
+/// Combines the outcome of the shown call with the `outcomes` of the uncertain calls.
+fn visit_of_node(shown: Option<Visit>, mut outcomes: BTreeSet<Visit>, is_reached: bool) -> Option<Visit> {
+    match shown {
+        // An outcome that needs attention, such as a refusal, is shown whatever the uncertain calls did.
+        Some(visit) if visit < Visit::Ambiguous => return Some(visit),
+        None if !is_reached => return None,
+        _ => outcomes.extend(shown),
+    }
+    if outcomes.len() > 1 {
+        return Some(Visit::Ambiguous);
+    }
+    Some(outcomes.first().copied().unwrap_or(Visit::Passed))
 }
 
 /// Describes the end that the body has reached. The run may still be undoing, or its parent may have recalled it.
 fn visit_of_end(run: &Run) -> Option<Visit> {
-    // The second field says whether the run has begun to unwind, and the third whether it had completed as a held
-    // child.
-    match (run.ended(), run.cause.is_some(), run.held.is_some()) {
+    let has_begun_to_unwind = run.cause.is_some();
+    let has_completed_as_child = run.held.is_some();
+    match (run.ended(), has_begun_to_unwind, has_completed_as_child) {
         (Some(End::Abandoned { .. }), _, true) => Some(Visit::Abandoned),
         (None, true, true) => Some(Visit::Undoing),
         (Some(_), true, true) => Some(Visit::Undone),

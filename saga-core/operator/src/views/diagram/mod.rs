@@ -108,7 +108,7 @@ impl Diagram {
         // These nodes only structure the graph. Their incoming edges lead to their successor instead.
         let successor = |node: usize| {
             let is_hidden = node > 0 && matches!(graph.roles[node], Role::BranchEnd | Role::Race);
-            graph.next[node].first().filter(|_| is_hidden).map(|edge| graph.target(*edge))
+            if is_hidden { graph.next[node].first().map(|edge| graph.target(*edge)) } else { None }
         };
         let impossible_edges = &possible::impossible_edges(definition, graph) - &agreement.edges;
         let is_possible = |edge: usize| !impossible_edges.contains(&edge);
@@ -120,7 +120,9 @@ impl Diagram {
             Node { kind, text: text.to_owned(), caption, mark: marks.get(*index).cloned().unwrap_or_default() }
         };
         let edge = |index: &usize| {
-            let (stored, from, to) = (&graph.edges[*index], graph.source(*index), graph.target(*index));
+            let stored = &graph.edges[*index];
+            let from = graph.source(*index);
+            let to = graph.target(*index);
             let skips_items =
                 graph.roles[to] == Role::BranchEnd && graph.forks.get(&from).is_some_and(|fork| fork.is_per_item);
             let signal = if let Role::Signal(name) = graph.roles[from] { Some(name) } else { None };

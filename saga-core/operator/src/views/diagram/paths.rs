@@ -46,13 +46,16 @@ struct Search {
 
 pub(super) fn agreement(graph: &Graph<'_>, calls: &[Call<'_>], ending: Ending) -> Agreement {
     let mut machine = Machine::new(graph, calls, ending == Ending::BeganAgain);
-    let search = (!graph.roles.is_empty()).then(|| {
-        explore(&machine, calls.len()).or_else(|| {
-            machine.assumes_prompt_starts = true;
-            explore(&machine, calls.len())
-        })
-    });
-    let Some(search) = search.flatten().filter(|search| !search.complete.is_empty()) else {
+    if graph.roles.is_empty() {
+        return by_name(graph, calls);
+    }
+    let mut search = explore(&machine, calls.len());
+    if search.is_none() {
+        // The search has exceeded its budget. Try again with a stricter assumption.
+        machine.assumes_prompt_starts = true;
+        search = explore(&machine, calls.len());
+    }
+    let Some(search) = search.filter(|search| !search.complete.is_empty()) else {
         return by_name(graph, calls);
     };
     // Prefer the paths that end as the run did. If there are none, use all paths that make every call.
@@ -87,7 +90,9 @@ fn explore(machine: &Machine<'_>, calls: usize) -> Option<Search> {
                 let is_same_level = next.progress() == level;
                 let known = if is_same_level { &mut known } else { levels.entry(next.progress()).or_default() };
                 let id = *known.entry(next).or_insert_with_key(|next| {
-                    pending.extend(is_same_level.then(|| (next.clone(), search.sources.len())));
+                    if is_same_level {
+                        pending.push((next.clone(), search.sources.len()));
+                    }
                     search.sources.push(Vec::new());
                     search.sources.len() - 1
                 });
@@ -102,13 +107,16 @@ fn explore(machine: &Machine<'_>, calls: usize) -> Option<Search> {
 fn common(graph: &Graph<'_>, calls: &[Call<'_>], search: &Search, last: &[usize]) -> Agreement {
     let mut agreement = Agreement { is_traced: true, ..Agreement::default() };
     // Walk backwards from `last`. A state is live if it lies on one of the paths, so only its calls are placed.
-    let (mut live, mut pending): (BTreeSet<usize>, _) = (last.iter().copied().collect(), last.to_vec());
+    let mut live: BTreeSet<usize> = last.iter().copied().collect();
+    let mut pending = last.to_vec();
     while let Some(state) = pending.pop() {
         for (from, event) in &search.sources[state] {
             if let (Some(edge), Some(call)) = (event.edge, event.call) {
                 agreement.places.entry(calls[call].number).or_default().insert(graph.target(edge));
             }
-            pending.extend(live.insert(*from).then_some(*from));
+            if live.insert(*from) {
+                pending.push(*from);
+            }
         }
     }
     // For each state, the nodes and edges on all paths to it. A loop without calls needs more than one round.
@@ -153,7 +161,9 @@ fn by_name(graph: &Graph<'_>, calls: &[Call<'_>]) -> Agreement {
     let mut agreement = Agreement { nodes: BTreeSet::from([0]), ..Agreement::default() };
     for call in calls.iter().filter(|call| matches!(call.operation, Operation::Node(_))) {
         let places: BTreeSet<usize> = (0..graph.roles.len()).filter(|node| call.fits(graph.roles[*node])).collect();
-        agreement.nodes.extend(places.first().filter(|_| places.len() == 1));
+        if places.len() == 1 {
+            agreement.nodes.extend(&places);
+        }
         agreement.places.insert(call.number, places);
     }
     agreement

@@ -12,7 +12,8 @@ pub(super) fn impossible_edges(definition: &StoredDefinition, graph: &Graph<'_>)
     let flow = Flow { definition, graph };
     let before_pivot = flow.edges_before_pivot();
     let is_impossible = |edge: &usize| {
-        let (from, is_after_pivot) = (graph.source(*edge), !before_pivot.contains(edge));
+        let from = graph.source(*edge);
+        let is_after_pivot = !before_pivot.contains(edge);
         let cannot_fail = || match flow.contract(from) {
             // Elsewhere, an operator can still fail a retriable step.
             Some(step) => step.retriable && (is_after_pivot || flow.has_pivot_beside(graph.roles[from])),
@@ -58,7 +59,8 @@ impl Flow<'_> {
 
     /// Returns the edges that a run can take without an irreversible effect.
     fn edges_before_pivot(&self) -> BTreeSet<usize> {
-        let (mut edges, mut pending) = (BTreeSet::new(), vec![0]);
+        let mut edges = BTreeSet::new();
+        let mut pending = vec![0];
         while let Some(node) = pending.pop() {
             for &edge in self.graph.next.get(node).into_iter().flatten() {
                 let to = self.graph.target(edge);
