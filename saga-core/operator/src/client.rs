@@ -108,7 +108,8 @@ impl OperatorClient {
 
     /// Returns an operator that acts as this identity. To the operator, a run outside its [`Access`] does not exist.
     pub fn operator_for(&self, Identity { principal, access, is_client }: Identity) -> Operator {
-        let (access, whole) = (access.within(&self.access), self.unrestricted());
+        let access = access.within(&self.access);
+        let whole = self.unrestricted();
         if !access.is_limited() {
             return Operator { client: self.clone(), principal, is_client };
         }
@@ -201,10 +202,12 @@ impl OperatorClient {
         mut after: u64,
         limit: usize,
     ) -> Result<Vec<Recorded>, ClientError> {
-        let (mut records, page_size) = (Vec::new(), limit.min(limits::LONGEST_BATCH as usize));
+        let mut records = Vec::new();
+        let page_size = limit.min(limits::LONGEST_BATCH as usize);
         while records.len() < limit {
             let page = self.store.audit(filter.clone(), after, page_size as u32).await?;
-            let next = page.last().filter(|_| page.len() >= page_size).map(|last| last.recorded.number);
+            let is_full = page.len() >= page_size;
+            let next = if is_full { page.last().map(|last| last.recorded.number) } else { None };
             records.extend(page.into_iter().map(|entry| entry.recorded).filter(|recorded| recorded.refused.is_none()));
             let Some(next) = next else { break };
             after = next;

@@ -8,7 +8,8 @@ use saga_store::{Health, ListedState, OperatorStore, Page, ReviewQuery, RunQuery
 pub(crate) async fn assemble(store: &dyn OperatorStore, counts: &[(State, u64)]) -> Result<Health, StoreError> {
     let count = |state| (state, counts.iter().find(|(other, _)| *other == state).map_or(0, |(_, count)| *count));
     let quarantined = store.count_runs(RunQuery::default().in_states([ListedState::Quarantined])).await?;
-    let (open, workers) = (store.open_runs(store.now().await?).await?, store.workers().await?);
+    let open = store.open_runs(store.now().await?).await?;
+    let workers = store.workers().await?;
     let is_served = |definition| workers.iter().any(|worker| worker.definitions.contains(definition));
     Ok(Health {
         runs: State::ALL.map(count).to_vec(),

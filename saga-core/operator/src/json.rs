@@ -25,7 +25,10 @@ pub fn fields(json: &str) -> Option<Vec<(String, &str)>> {
         }
     }
     let mut reader = serde_json::Deserializer::from_str(json);
-    reader.deserialize_map(Fields).ok().filter(|_| reader.end().is_ok())
+    let fields = reader.deserialize_map(Fields).ok()?;
+    // Reject any text after the object.
+    reader.end().ok()?;
+    Some(fields)
 }
 
 /// Returns the JSON text of each item, or `None` if `json` is not an array.
@@ -46,7 +49,8 @@ pub(crate) fn scalars(json: &str) -> impl Iterator<Item = (usize, &str)> {
 
 /// Replaces each string, key or number of valid JSON for which `replace` returns other JSON.
 pub fn replace_scalars(json: &str, replace: impl Fn(&str) -> Option<String>) -> String {
-    let (mut changed, mut copied) = (String::new(), 0);
+    let mut changed = String::new();
+    let mut copied = 0;
     for (start, scalar) in scalars(json) {
         if let Some(replacement) = replace(scalar) {
             changed.extend([&json[copied..start], &replacement]);

@@ -68,8 +68,11 @@ impl HistoryEntry {
     /// Returns the review whose decision a worker could not carry out, if the entry is about that.
     #[doc(hidden)]
     pub fn refused_review(&self) -> Option<u32> {
+        if self.kind != "decision_refused" {
+            return None;
+        }
         // This type cannot get a field for the number, so it is parsed from the description.
-        let text = self.words.strip_prefix("what ").filter(|_| self.kind == "decision_refused")?;
+        let text = self.words.strip_prefix("what ")?;
         let (_, rest) = text.split_once(saga_model::journal::describe::DECIDED_ABOUT)?;
         rest.split_once(' ')?.0.parse().ok()
     }

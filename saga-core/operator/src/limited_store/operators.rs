@@ -9,7 +9,8 @@ impl LimitedStore {
     /// A batch is visible if all of its runs exist and are allowed. The tenant of a purged run is unknown. Its creator
     /// keeps seeing it after a purge, or after it has escalated reviews to other owners.
     async fn allows_batch(&self, batch: &BatchRow) -> Result<bool, StoreError> {
-        let (is_own, mut found) = (batch.by == self.actor, 0);
+        let is_own = batch.by == self.actor;
+        let mut found = 0;
         for items in batch.frozen.items.chunks(LONGEST_BATCH as usize) {
             for row in self.whole.runs_by_id(items.iter().map(|(run, _)| *run).collect()).await? {
                 if !(self.access.allows_tenant(&row.tenant) && (is_own || self.allows(&row).await?)) {
@@ -37,7 +38,7 @@ impl LimitedStore {
         let records = || entries.iter().map(|entry| &entry.recorded.deed);
         let runs = self.visible(records().filter_map(|record| record.run).collect()).await?;
         let named: BTreeSet<Uuid> =
-            records().filter_map(|record| record.batch.filter(|_| record.run.is_none())).collect();
+            records().filter(|record| record.run.is_none()).filter_map(|record| record.batch).collect();
         let mut batches = BTreeSet::new();
         for batch in named {
             batches.extend(self.batch(batch).await?.map(|_| batch));
@@ -93,7 +94,8 @@ wrap_store!(
 
         fn audit(&self, filter: AuditFilter, mut after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
             Box::pin(async move {
-                let (mut found, limit) = (Vec::new(), limit.min(LONGEST_BATCH) as usize);
+                let mut found = Vec::new();
+                let limit = limit.min(LONGEST_BATCH) as usize;
                 while found.len() < limit
                     && let page = self.whole.audit(filter.clone(), after, LONGEST_BATCH).await?
                     && let Some(last) = page.last()
@@ -108,7 +110,8 @@ wrap_store!(
 
         fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
             Box::pin(async move {
-                let (mut rows, open) = (self.whole.machines().await?, self.open_runs(Timestamp(0)).await?);
+                let mut rows = self.whole.machines().await?;
+                let open = self.open_runs(Timestamp(0)).await?;
                 for row in &mut rows {
                     row.open = open.iter().filter(|runs| runs.definition == row.definition).map(|runs| runs.open).sum();
                 }

@@ -92,9 +92,11 @@ impl ShardTable {
         serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
             let message = error.to_string();
             // serde quotes a misplaced string in its error, and that string may be a URL with a password.
-            BadShardTable(match message.rsplit_once(", expected ").filter(|_| message.contains("://")) {
-                Some((_, expected)) => format!("found a connection URL in the wrong position: expected {expected}"),
-                None => message,
+            BadShardTable(match message.rsplit_once(", expected ") {
+                Some((_, expected)) if message.contains("://") => {
+                    format!("found a connection URL in the wrong position: expected {expected}")
+                }
+                _ => message,
             })
         })
     }

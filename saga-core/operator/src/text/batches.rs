@@ -25,8 +25,10 @@ pub fn batch_total(preview: &BatchPreview) -> Option<String> {
         _ => "Total of these steps",
     };
     let mut parts = Vec::from_iter(preview.totals.iter().map(ToString::to_string));
-    parts.extend((preview.unreadable > 0).then(|| format!("an unknown amount in {}", run_count(preview.unreadable))));
-    (!parts.is_empty()).then(|| format!("{label}: {}", parts.join(", ")))
+    if preview.unreadable > 0 {
+        parts.push(format!("an unknown amount in {}", run_count(preview.unreadable)));
+    }
+    if parts.is_empty() { None } else { Some(format!("{label}: {}", parts.join(", "))) }
 }
 
 /// Describes the refusal of a batch's action, or else the run's note and its current problem.
@@ -34,9 +36,15 @@ pub fn outcome_details(item: &ItemOutcome) -> Option<String> {
     if let ItemResult::Refused(reason) = &item.result {
         return Some(reason.clone());
     }
-    let note = item.annotated.then(|| format!("it or a related run has a note: {NOTE_WARNING}"));
     let problem = item.latest().and_then(stall_or_error).map(|text| status_first(&text));
-    note.into_iter().chain(problem).reduce(|note, problem| format!("{note}; {problem}"))
+    if !item.annotated {
+        return problem;
+    }
+    let note = format!("it or a related run has a note: {NOTE_WARNING}");
+    match problem {
+        Some(problem) => Some(format!("{note}; {problem}")),
+        None => Some(note),
+    }
 }
 
 /// Returns what a person must know before confirming a batch.

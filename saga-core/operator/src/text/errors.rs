@@ -34,5 +34,8 @@ fn reorder(message: &str) -> Option<String> {
     };
     let (words, rest) = OUTCOMES.into_iter().find_map(|(old, new)| Some((new, outcome.strip_prefix(old)?)))?;
     let has_status = rest.split(' ').next().is_some_and(|status| matches!(status.parse(), Ok(100..=599_u16)));
-    (!words.is_empty() || has_status).then(|| format!("{words}{rest}{request}"))
+    if words.is_empty() && !has_status {
+        return None;
+    }
+    Some(format!("{words}{rest}{request}"))
 }

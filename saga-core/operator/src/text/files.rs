@@ -25,6 +25,8 @@ pub fn decode_file(bytes: &[u8]) -> Result<String, String> {
 pub fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, String> {
     let (pairs, rest) = bytes.as_chunks::<2>();
     let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
-    let text = String::from_utf16(&units).ok().filter(|_| rest.is_empty());
-    text.ok_or_else(|| "the file looks like UTF-16, but is truncated or damaged: save it as UTF-8".to_owned())
+    match String::from_utf16(&units) {
+        Ok(text) if rest.is_empty() => Ok(text),
+        _ => Err("the file looks like UTF-16, but is truncated or damaged: save it as UTF-8".to_owned()),
+    }
 }

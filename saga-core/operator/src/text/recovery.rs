@@ -53,7 +53,9 @@ fn shell_word(text: &str) -> String {
 
 /// Returns the operator's remaining tasks, in order.
 pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
-    let (mut steps, saga, is_open) = (Vec::new(), recovery_command(recovery), recovery.finished.is_none());
+    let mut steps = Vec::new();
+    let saga = recovery_command(recovery);
+    let is_open = recovery.finished.is_none();
     if is_open {
         if recovery.reviews.contains_key(Code::RestoredOnce.name()) {
             steps.push(format!(
@@ -78,7 +80,9 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
              They may have no review, so compare them with the services' records."
         ));
         steps.extend(recovery.skippable_times.iter().map(|times| {
-            let (name, first, last) = (&times.schedule, times.first, times.last);
+            let name = &times.schedule;
+            let first = times.first;
+            let last = times.last;
             format!(
                 "A schedule may now skip times from {first} to {last} that it had run. Recover each such run under its \
                  original keys: `{saga} schedule backfill --from TIME --to TIME --reason TEXT -- {}`. Leave out a time \
@@ -87,6 +91,8 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
             )
         }));
     }
-    steps.extend(is_open.then(|| format!("Confirm all this with `{saga} recovery finish --reason TEXT`.")));
+    if is_open {
+        steps.push(format!("Confirm all this with `{saga} recovery finish --reason TEXT`."));
+    }
     steps
 }

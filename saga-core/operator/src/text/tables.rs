@@ -159,7 +159,8 @@ impl Operator {
     /// Returns the table of these runs, with the columns in `first` at the front.
     #[doc(hidden)]
     pub async fn run_table(&self, runs: &[Status], first: &[&str]) -> Result<Table, ClientError> {
-        let (mut amounts, mut labels) = (self.amounts_of(runs).await?, self.labels_of(runs).await?);
+        let mut amounts = self.amounts_of(runs).await?;
+        let mut labels = self.labels_of(runs).await?;
         let restarts = self.restarts_of(runs).await?;
         let cells = |run: &Status| {
             let labels = labels.remove(&run.run).unwrap_or_default().join("; ");

@@ -26,7 +26,8 @@ pub fn period_until(text: &str, zone: &TimeZone) -> Option<Timestamp> {
 /// Formats a duration in one unit, or in two where one would be too coarse: `59 min`, `1 d 2 h`.
 pub fn duration(duration: Duration) -> String {
     let seconds = duration.as_secs();
-    let (minutes, hours) = (seconds / 60 % 60, seconds / 3_600 % 24);
+    let minutes = seconds / 60 % 60;
+    let hours = seconds / 3_600 % 24;
     match seconds {
         0 => format!("{} ms", duration.as_millis()),
         1..60 => format!("{seconds} s"),

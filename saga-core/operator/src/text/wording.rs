@@ -147,7 +147,10 @@ pub fn cancel_caveat(run: &Status, effects: &[PlannedEffect]) -> Option<&'static
     if run.state == State::Review {
         return Some("An open review must be decided first. If its effect turns out not to exist, it is not undone.");
     }
-    effects.iter().any(is_in_doubt).then_some("An unknown outcome may need a review before the run can be undone.")
+    if effects.iter().any(is_in_doubt) {
+        return Some("An unknown outcome may need a review before the run can be undone.");
+    }
+    None
 }
 
 /// One effect in the preview of an undo.

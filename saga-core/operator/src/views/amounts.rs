@@ -51,7 +51,8 @@ impl Operator {
 
     /// Like [`Operator::amounts`], with conditions on labels.
     pub async fn query_amounts(&self, mut query: RunQuery) -> Result<Vec<(String, Amounts)>, ClientError> {
-        let (wanted, mut sums) = (query.filter.saga.take(), Vec::new());
+        let wanted = query.filter.saga.take();
+        let mut sums = Vec::new();
         for saga in self.sagas_with_amounts().await? {
             if wanted.as_ref().is_none_or(|wanted| *wanted == saga) {
                 query.filter.saga = Some(saga.clone());
@@ -63,7 +64,8 @@ impl Operator {
 
     /// Returns the amounts of the given runs. Runs without amounts are omitted.
     pub async fn amounts_of(&self, runs: &[Status]) -> Result<BTreeMap<RunId, Amounts>, ClientError> {
-        let (sagas, store) = (self.sagas_with_amounts().await?, &*self.client.store);
+        let sagas = self.sagas_with_amounts().await?;
+        let store = &*self.client.store;
         let wanted = runs.iter().filter(|run| sagas.contains(&run.saga) && can_have_amounts(run.state));
         let rows = store.runs_by_id(wanted.map(|run| run.run).collect()).await?;
         let mut found: BTreeMap<RunId, Amounts> = BTreeMap::new();
@@ -91,7 +93,9 @@ impl Operator {
     /// Returns the labels of the given runs, each as `name=value`. Runs without labels may be omitted.
     #[doc(hidden)]
     pub async fn labels_of(&self, runs: &[Status]) -> Result<BTreeMap<RunId, Vec<String>>, ClientError> {
-        let (values, store, mut found) = (self.all_values().await?, &*self.client.store, BTreeMap::new());
+        let values = self.all_values().await?;
+        let store = &*self.client.store;
+        let mut found = BTreeMap::new();
         let has_labels =
             |run: &&Status| values.iter().any(|(saga, values)| *saga == run.saga && !values.labels.is_empty());
         let rows = store.runs_by_id(runs.iter().filter(has_labels).map(|run| run.run).collect()).await?;
@@ -108,7 +112,8 @@ impl Operator {
         &self,
         reviews: &[ReviewView],
     ) -> Result<BTreeMap<(RunId, u32), Amount>, ClientError> {
-        let (sagas, mut found) = (self.sagas_with_amounts().await?, BTreeMap::new());
+        let sagas = self.sagas_with_amounts().await?;
+        let mut found = BTreeMap::new();
         for review in reviews.iter().filter(|review| sagas.contains(&review.saga)) {
             let Some(call) = review.call else { continue };
             // An unreadable journal must not hide the review about it.

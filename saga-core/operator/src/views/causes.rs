@@ -58,7 +58,8 @@ impl FailureCause {
 
     /// Returns the query for the runs of this cause, in all tenants.
     pub fn query(&self) -> RunQuery {
-        let (saga, step) = (Some(self.saga.clone()), self.step.clone());
+        let saga = Some(self.saga.clone());
+        let step = self.step.clone();
         let mut query = RunQuery::from(RunFilter { saga, step, reason: self.review, ..RunFilter::default() });
         query.code = Some(self.code.clone().unwrap_or_default());
         query.in_states([self.state()])
@@ -137,11 +138,15 @@ impl Operator {
     pub async fn failing_runs(&self, saga: Option<String>, tenant: Option<String>) -> Result<FailingRuns, ClientError> {
         let query = RunQuery::from(RunFilter { saga, tenant, ..RunFilter::default() });
         let mut scan = self.client.failures.scan(query.in_states([ListedState::Retrying, State::Review.into()]));
-        let (mut causes, mut retrying) = (BTreeMap::new(), Vec::new());
+        let mut causes = BTreeMap::new();
+        let mut retrying = Vec::new();
         let mut reviews = None;
         while let Some((row, run)) = scan.next(&*self.client.store).await? {
-            retrying.extend((row.state != State::Review).then_some(row.created));
-            let (saga, mut groups) = (&row.definition.saga, BTreeMap::<_, Vec<_>>::new());
+            if row.state != State::Review {
+                retrying.push(row.created);
+            }
+            let saga = &row.definition.saga;
+            let mut groups = BTreeMap::<_, Vec<_>>::new();
             for call in &run.calls {
                 let key = (saga.clone(), call.step.clone(), call.code.clone(), call.review.map(Reason::name));
                 groups.entry(key).or_default().push(call);

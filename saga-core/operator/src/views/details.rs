@@ -117,7 +117,7 @@ impl Operator {
     ) -> Result<RunDetails, ClientError> {
         let run = page.status.run;
         let metadata = self.client.values_of(run).await?;
-        let revealing = page.blueprint.as_deref().filter(|_| !metadata.revealed.parameters.is_empty());
+        let revealing = if metadata.revealed.parameters.is_empty() { None } else { page.blueprint.as_deref() };
         let disclosure = self.disclosure(run, revealing).await?;
         if let Some(input) = folded.and_then(|run| partly_redacted_input(run, &metadata, &disclosure)) {
             let max_bytes = if whole { usize::MAX } else { PREVIEW_BYTES };
@@ -129,7 +129,9 @@ impl Operator {
         let step_facts = step_facts(&metadata, run, folded, &page.steps);
         let mut progress = BTreeMap::new();
         // Decode each entry by itself, so that a damaged journal still shows its links.
-        let (mut context, mut trace_id, mut related) = (None, None, Vec::new());
+        let mut context = None;
+        let mut trace_id = None;
+        let mut related = Vec::new();
         for stored in entries {
             let Ok(entry) = codec::decode(stored, self.encoding()) else { continue };
             match entry {
@@ -189,7 +191,8 @@ fn partly_redacted_input(run: &Run, metadata: &Values, disclosure: &Disclosure) 
     if !has_unredacted && disclosure.revealed.parameters.is_empty() {
         return None;
     }
-    let (input, mask) = (run.inputs.plain().ok().map(|_| run.inputs.text())?, format!("\"{MASK}\""));
+    let input = run.inputs.plain().ok().map(|_| run.inputs.text())?;
+    let mask = format!("\"{MASK}\"");
     let field = |(name, value): (String, &str)| {
         let value = if has_unredacted && metadata.unredacted_parameters.contains(&name) {
             value

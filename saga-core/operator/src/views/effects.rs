@@ -126,9 +126,11 @@ impl Effects<'_> {
 
     /// Like [`Effects::next`], with the labels and the output of each effect.
     pub async fn next_with_details(&mut self) -> Result<Option<Vec<EffectDetails>>, ClientError> {
-        let (store, encoding) = (&*self.operator.client.store, self.operator.encoding());
+        let store = &*self.operator.client.store;
+        let encoding = self.operator.encoding();
         let Some(walk) = self.walks.last_mut() else { return Ok(None) };
-        let (mut rows, mut effects) = (walk.next(store).await?, Vec::new());
+        let mut rows = walk.next(store).await?;
+        let mut effects = Vec::new();
         if rows.is_empty() {
             self.walks.pop();
         }
@@ -139,7 +141,9 @@ impl Effects<'_> {
                     self.unreadable += 1;
                     continue;
                 };
-                let is_in_time = |at| self.period.contains(&at) || self.includes_earlier && at < self.period.start;
+                let is_in_time = |at: Timestamp| {
+                    if at < self.period.start { self.includes_earlier } else { at < self.period.end }
+                };
                 for (call, step) in run.steps().filter(|(_, step)| step.step == self.step && is_in_time(step.intended))
                 {
                     let output = if let StepStatus::Done { output, .. } = &step.status { Some(output) } else { None };
@@ -147,7 +151,7 @@ impl Effects<'_> {
                         effect: effect(row, &run, call, step),
                         was_confirmed: output.is_some(),
                         labels: run.labels.iter().map(|(name, value)| (name.clone(), value.to_string())).collect(),
-                        output: output.filter(|_| self.operator.principal.payloads).cloned(),
+                        output: if self.operator.principal.payloads { output.cloned() } else { None },
                     });
                 }
             }
@@ -184,7 +188,8 @@ impl Operator {
             )));
         }
         let walk = |saga: &String| {
-            let (saga, tenant) = (Some(saga.clone()), tenant.map(str::to_owned));
+            let saga = Some(saga.clone());
+            let tenant = tenant.map(str::to_owned);
             RunPages::new(RunFilter { saga, tenant, created_before: Some(period.end), ..RunFilter::default() })
         };
         let walks = sagas.into_iter().map(walk).collect();

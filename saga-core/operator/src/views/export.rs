@@ -66,7 +66,8 @@ impl Export<'_> {
     /// Skips runs that have been removed since they were listed.
     async fn read(&mut self, rows: Vec<RunRow>) -> Result<Vec<ExportedRun>, ClientError> {
         let client = &self.operator.client;
-        let (journals, mut runs) = (codec::journals(&*client.store, &rows).await?, Vec::new());
+        let journals = codec::journals(&*client.store, &rows).await?;
+        let mut runs = Vec::new();
         for (row, journal) in rows.into_iter().zip(journals) {
             if (journal.len() as u64) < row.length && client.store.run(row.run).await?.is_none() {
                 continue;
@@ -127,7 +128,8 @@ impl Export<'_> {
             _ if run.reviews.iter().any(is_dispute) => Some(KeepReason::OpenReview),
             Some(true) => Some(KeepReason::Blobs),
             None if !also_encoded => Some(KeepReason::Encoded),
-            _ => (!removable.contains(&run.row.run)).then_some(KeepReason::NeededByOpenRun),
+            _ if !removable.contains(&run.row.run) => Some(KeepReason::NeededByOpenRun),
+            _ => None,
         };
         Ok(runs.iter().map(reason).collect())
     }

@@ -22,7 +22,10 @@ pub struct Expected {
 
 impl Expected {
     fn of(shape: &JsonShape) -> Option<Expected> {
-        (*shape != JsonShape::Any).then(|| Expected { words: shape.to_string(), example: shape.example().to_string() })
+        if *shape == JsonShape::Any {
+            return None;
+        }
+        Some(Expected { words: shape.to_string(), example: shape.example().to_string() })
     }
 }
 

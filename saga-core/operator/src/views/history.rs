@@ -137,7 +137,7 @@ pub(crate) fn history(page: &[StoredEntry], encoding: &Encoding, filter: Payload
         };
         let StoredEntry { sequence, at, kind, call, step, .. } = stored.clone();
         // For a label entry, the `step` column holds the label's index term, not the name of a step.
-        let step = step.filter(|_| kind != "labelled");
+        let step = if kind == "labelled" { None } else { step };
         HistoryEntry { sequence, at, kind, call, step, words, payload }
     };
     page.iter().enumerate().zip(codec::decode_all(page, encoding)).map(describe).collect()

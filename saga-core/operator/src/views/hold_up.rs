@@ -98,8 +98,10 @@ impl Operator {
     }
 
     async fn hold_up(&self, status: &ScheduleStatus) -> Result<Option<HoldUp>, ClientError> {
-        let (store, saga) = (&self.client.store, &status.saga);
-        if let Some(run) = status.open_run.filter(|_| status.overlap != Overlap::SideBySide)
+        let store = &self.client.store;
+        let saga = &status.saga;
+        if status.overlap != Overlap::SideBySide
+            && let Some(run) = status.open_run
             && let Some(row) = store.run(run).await?.filter(|row| !row.state.is_terminal())
         {
             return self.hold_up_by_run(status, row).await;
@@ -121,7 +123,8 @@ impl Operator {
 
     /// Finds a descendant that the run waits for and that needs a person. Returns it with its state.
     async fn stuck_descendant(&self, run: RunId) -> Result<Option<(RunId, &'static str)>, ClientError> {
-        let (store, mut pending) = (&*self.client.store, VecDeque::from([run]));
+        let store = &*self.client.store;
+        let mut pending = VecDeque::from([run]);
         for _ in 0..MAX_FAMILY {
             let Some(next) = pending.pop_front() else { break };
             match store.run(next).await? {
@@ -142,7 +145,9 @@ impl Operator {
     }
 
     async fn hold_up_by_run(&self, status: &ScheduleStatus, row: RunRow) -> Result<Option<HoldUp>, ClientError> {
-        let (store, run, definition) = (&*self.client.store, row.run, &row.definition);
+        let store = &*self.client.store;
+        let run = row.run;
+        let definition = &row.definition;
         let held_up = |reason: String, needs_attention| Ok(Some(HoldUp { run: Some(run), reason, needs_attention }));
         if row.quarantined.is_some() {
             return held_up("is quarantined".to_owned(), true);
@@ -154,7 +159,8 @@ impl Operator {
         if self.is_paused(run).await.unwrap_or_default() {
             return held_up("is paused".to_owned(), true);
         }
-        let (saga, version) = (&definition.saga, definition.version);
+        let saga = &definition.saga;
+        let version = definition.version;
         if let Some(pause) = store.paused().await?.iter().find(|pause| (&pause.saga, pause.version) == (saga, version))
         {
             return held_up(

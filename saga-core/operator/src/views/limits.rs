@@ -36,7 +36,8 @@ impl Operator {
     /// The declarations are those of the running workers, or of all earlier ones if none is running.
     pub async fn limits(&self) -> Result<Vec<LimitView>, ClientError> {
         let store = &self.client.unrestricted().store;
-        let (workers, mut views) = (store.workers().await?, BTreeMap::new());
+        let workers = store.workers().await?;
+        let mut views = BTreeMap::new();
         let mut definitions = Vec::from_iter(store.machines().await?.into_iter().map(|row| row.definition));
         definitions.retain(|row| workers.is_empty() || workers.iter().any(|worker| worker.definitions.contains(row)));
         for definition in definitions {

@@ -77,7 +77,8 @@ impl Operator {
     }
 
     pub(crate) async fn open_reviews_by_run(&self) -> Result<BTreeMap<RunId, Vec<ListedReview>>, ClientError> {
-        let (mut query, mut found) = (ReviewQuery::from(ReviewFilter::default()), BTreeMap::<_, Vec<_>>::new());
+        let mut query = ReviewQuery::from(ReviewFilter::default());
+        let mut found = BTreeMap::<_, Vec<_>>::new();
         while let rows = self.client.store.query_reviews(query.clone(), Page::first(LONGEST_BATCH)).await?
             && let Some(last) = rows.last()
         {

@@ -29,7 +29,8 @@ impl Operator {
     /// Adds the run and the body to each message. The body is masked if the run's saga redacts any value. If the run is
     /// unknown, it is masked if any saga does.
     pub async fn message_details(&self, rows: Vec<UndeliveredRow>) -> Result<Vec<MessageDetails>, ClientError> {
-        let (store, ids) = (&self.client.store, rows.iter().map(|row| row.message).collect());
+        let store = &self.client.store;
+        let ids = rows.iter().map(|row| row.message).collect();
         let contents = store.message_contents(ids, PREVIEW_BYTES as u32).await?;
         let runs = store.runs_by_id(contents.iter().filter_map(|content| content.run).collect()).await?;
         let definitions = self.unrestricted().definitions().await?;

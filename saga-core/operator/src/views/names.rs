@@ -44,7 +44,11 @@ pub fn call_name(step: &str, call: impl std::fmt::Display) -> String {
 fn origin(key: &str) -> Option<(RunId, &str, &str)> {
     let (parent, rest) = key.split_once(':')?;
     let (call, saga) = rest.split_once(':')?;
-    (call == "after_undo" || call.parse().map(CallNumber).is_ok()).then_some((parent.parse().ok()?, call, saga))
+    let is_call = call == "after_undo" || call.parse().map(CallNumber).is_ok();
+    if !is_call {
+        return None;
+    }
+    Some((parent.parse().ok()?, call, saga))
 }
 
 /// Splits a child's name into that of its parent, and its saga and call.
@@ -109,7 +113,8 @@ impl Operator {
 
     /// Returns the children with this name, in any tenant.
     pub(super) async fn children_named(&self, name: &str, page: Page) -> Result<Vec<RunRow>, ClientError> {
-        let (mut found, mut key) = (Vec::new(), name);
+        let mut found = Vec::new();
+        let mut key = name;
         for _ in 0..MAX_ANCESTORS {
             let Some((parent, _)) = split_name(key) else { break };
             key = parent;
@@ -126,11 +131,17 @@ impl Operator {
         let store = &self.client.store;
         let mut found = store.find(tenant, name).await?;
         // A principal with only one tenant need not name it.
-        if let Some(only) = self.only_tenant().filter(|_| found.is_none() && tenant.is_empty()) {
+        if found.is_none()
+            && tenant.is_empty()
+            && let Some(only) = self.only_tenant()
+        {
             found = store.find(only, name).await?;
         }
         // Lists print keys as `tenant/key`.
-        if let Some((tenant, key)) = name.split_once('/').filter(|_| found.is_none() && tenant.is_empty()) {
+        if found.is_none()
+            && tenant.is_empty()
+            && let Some((tenant, key)) = name.split_once('/')
+        {
             found = store.find(tenant, key).await?;
         }
         Ok(found)

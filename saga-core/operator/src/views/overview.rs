@@ -44,7 +44,8 @@ impl Operator {
     /// [`MAX_SHOWN_COUNT`]. Also returns the counts by listed state.
     #[doc(hidden)]
     pub async fn bounded_overview(&self) -> Result<(Overview, Vec<(ListedState, u64)>), ClientError> {
-        let (store, query) = (&*self.client.store, bounded(RunQuery::default()));
+        let store = &*self.client.store;
+        let query = bounded(RunQuery::default());
         let stored = self.count_runs(query.clone()).await?;
         let health = match stored.iter().any(|(_, count)| *count > MAX_SHOWN_COUNT) {
             true => crate::health::assemble(store, &stored).await?,

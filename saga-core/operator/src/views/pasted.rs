@@ -30,7 +30,7 @@ fn to_json(shape: &JsonShape, text: &str) -> Option<String> {
     }
     let form = Form::new("", shape, &[]);
     let field = only_value(&form.field)?;
-    form.fill(|path| (path == field.path).then(|| text.to_owned())).ok()
+    form.fill(|path| if path == field.path { Some(text.to_owned()) } else { None }).ok()
 }
 
 /// Returns the one field that must be filled in, looking through nested groups, or `None` unless there is exactly one.
@@ -39,7 +39,8 @@ fn only_value(field: &Field) -> Option<&Field> {
         FieldKind::Nothing => None,
         FieldKind::Group(fields) => {
             let mut needed = fields.iter().filter(|field| !field.optional || fields.len() == 1);
-            needed.next().filter(|_| needed.next().is_none()).and_then(only_value)
+            let first = needed.next()?;
+            if needed.next().is_none() { only_value(first) } else { None }
         }
         _ => Some(field),
     }

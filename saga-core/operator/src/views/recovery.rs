@@ -170,7 +170,10 @@ impl Operator {
             let Some(Recovery { lost, by, reason, finished, trusted_sagas, .. }) = recovery::of(&*store).await? else {
                 continue;
             };
-            let (since, until, reason, reviews) = (lost.since, lost.until, Some(reason), BTreeMap::new());
+            let since = lost.since;
+            let until = lost.until;
+            let reason = Some(reason);
+            let reviews = BTreeMap::new();
             let mut view = RecoveryView {
                 shard,
                 since,

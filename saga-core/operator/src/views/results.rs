@@ -37,7 +37,8 @@ impl Operator {
         seen: u64,
         timeout: Duration,
     ) -> Result<CarriedOut, ClientError> {
-        let (deadline, mut interval) = (Instant::now() + timeout, Duration::from_millis(10));
+        let deadline = Instant::now() + timeout;
+        let mut interval = Duration::from_millis(10);
         loop {
             let carried_out = self.carried_out(run, review, seen).await?;
             if carried_out != CarriedOut::NotYet || Instant::now() >= deadline {
@@ -91,10 +92,12 @@ impl Operator {
         request: Uuid,
         timeout: Duration,
     ) -> Result<Option<RequestState>, ClientError> {
-        let (deadline, whole) = (Instant::now() + timeout, self.client.unrestricted());
+        let deadline = Instant::now() + timeout;
+        let whole = self.client.unrestricted();
         let definition = self.client.definition(&self.client.definition_row(run).await?).await?;
         let Some((turn, item)) = self.find_request(run, request).await? else { return Ok(None) };
-        let (definition, payloads) = (definition.as_deref(), self.principal.payloads);
+        let definition = definition.as_deref();
+        let payloads = self.principal.payloads;
         Ok(Some(match whole.client.answer_before(turn, item, deadline).await? {
             None => RequestState::Pending,
             Some(Err(reason)) => RequestState::Unanswered(reason.to_owned()),

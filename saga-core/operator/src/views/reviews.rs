@@ -130,7 +130,7 @@ pub struct Offer {
 /// Returns the proposal of a review, unless the review is non-blocking and settled.
 pub(crate) fn open_proposal(row: &ListedReview) -> Option<&Proposal> {
     let ReviewRow { review, settled, .. } = &row.review;
-    row.proposal.as_ref().filter(|_| settled.is_none() || !ReviewKind::of(*review).is_non_blocking())
+    if settled.is_some() && ReviewKind::of(*review).is_non_blocking() { None } else { row.proposal.as_ref() }
 }
 
 /// Returns whether an approver is shown the value that a proposal gives for this step or signal.
@@ -194,7 +194,10 @@ impl Operator {
     /// Fails if the store is unavailable.
     pub async fn claim_holder(&self, view: &ReviewView) -> Result<Option<RunId>, ClientError> {
         let is_conflict = Violation::of(&view.last) == Some(Violation::Duplicate) && !view.offers.is_empty();
-        let Some(call) = view.call.filter(|_| is_conflict) else { return Ok(None) };
+        if !is_conflict {
+            return Ok(None);
+        }
+        let Some(call) = view.call else { return Ok(None) };
         let run = if_readable(self.engine().inspect(view.run).await)?;
         Ok(run.and_then(|run| run.denied_by(call)).map(|(holder, _)| holder.run))
     }
@@ -223,9 +226,14 @@ impl Operator {
     }
 
     pub(super) async fn review_view(&self, row: ListedReview) -> Result<ReviewView, ClientError> {
-        let (definition, mut need_two) = (self.client.definition(&row.definition).await?, Vec::new());
-        for action in row.review.actions.iter().filter(|_| row.review.settled.is_none()) {
-            need_two.extend(self.client.needs_two(&row, *action).await?.then_some(*action));
+        let definition = self.client.definition(&row.definition).await?;
+        let mut need_two = Vec::new();
+        if row.review.settled.is_none() {
+            for action in &row.review.actions {
+                if self.client.needs_two(&row, *action).await? {
+                    need_two.push(*action);
+                }
+            }
         }
         Ok(self.with_offers(row, definition.as_deref(), &need_two))
     }

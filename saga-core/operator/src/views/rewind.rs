@@ -78,16 +78,28 @@ const SIMULATED_REWINDS: usize = 100;
 /// Returns a function that gives the reason why a family cannot be rewound to a call of its topmost run, if any.
 fn refusals(top: &Member, descendants: &Descendants, is_cancelled: bool) -> impl Fn(CallNumber) -> Option<String> {
     let rules = |member: &Member| Some(UndoRules::described(member.definition.as_deref()?, &member.values));
-    let of_child = |(call, child): &(CallNumber, Member)| match rules(child) {
-        Some(rules) => Some((*call, rewind::refusal_for_child(&child.run, &rules)?)),
-        None => Some((*call, format!("no worker has registered the definition of `{}`", child.run.saga))),
-    };
-    let (own, of_children) = (rules(top), Vec::from_iter(descendants.members.iter().filter_map(of_child)));
+    let top_rules = rules(top);
+    let mut child_refusals = Vec::new();
+    for (call, child) in &descendants.members {
+        let refusal = match rules(child) {
+            Some(rules) => rewind::refusal_for_child(&child.run, &rules),
+            None => Some(format!("no worker has registered the definition of `{}`", child.run.saga)),
+        };
+        if let Some(reason) = refusal {
+            child_refusals.push((*call, reason));
+        }
+    }
     move |to| {
-        let Some(own) = &own else { return Some("no worker has registered the definition of its saga".to_owned()) };
-        rewind::refusal(&top.run, to, own)
-            .or_else(|| of_children.iter().find(|(call, _)| *call >= to).map(|(_, reason)| reason.clone()))
-            .or_else(|| is_cancelled.then(|| "a cancel was accepted".to_owned()))
+        let Some(top_rules) = &top_rules else {
+            return Some("no worker has registered the definition of its saga".to_owned());
+        };
+        if let Some(reason) = rewind::refusal(&top.run, to, top_rules) {
+            return Some(reason);
+        }
+        if let Some((_, reason)) = child_refusals.iter().find(|(call, _)| *call >= to) {
+            return Some(reason.clone());
+        }
+        if is_cancelled { Some("a cancel was accepted".to_owned()) } else { None }
     }
 }
 

@@ -114,7 +114,8 @@ impl Operator {
         let store = &*self.client.store;
         let row = store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
         let definition = self.client.definition(&row.definition).await?;
-        let (owner, fingerprint) = (row.owner.clone(), row.definition.fingerprint);
+        let owner = row.owner.clone();
+        let fingerprint = row.definition.fingerprint;
         let status = Status::of(store, row).await?;
         let entries = journal(store, run).await?;
         let encoding = self.encoding();

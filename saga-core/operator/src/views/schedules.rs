@@ -13,7 +13,8 @@ impl Operator {
     /// Lists up to `limit` schedules whose names sort after `after`. Pass `""` for the first page.
     pub async fn schedules(&self, after: &str, limit: u32) -> Result<Vec<ScheduleStatus>, ClientError> {
         let Some(table) = self.client.store.schedules() else { return Ok(Vec::new()) };
-        let (now, mut listed) = (self.client.now().await?, Vec::new());
+        let now = self.client.now().await?;
+        let mut listed = Vec::new();
         // Names contain no character below a space, so appending a space gives the first possible name after `after`.
         for row in table.schedules_from(&format!("{after} "), limit).await? {
             listed.push(ScheduleStatus::of(&*self.client.store, row, now).await?);
@@ -32,7 +33,8 @@ impl Operator {
 
     /// Describes the schedules that should start runs but do not.
     pub(crate) async fn stuck_schedules(&self) -> Result<Vec<String>, ClientError> {
-        let (mut stuck, mut after) = (Vec::new(), String::new());
+        let mut stuck = Vec::new();
+        let mut after = String::new();
         loop {
             let page = self.schedules(&after, LONGEST_BATCH).await?;
             let is_last = page.len() < LONGEST_BATCH as usize;

@@ -30,9 +30,11 @@ impl Operator {
     /// review. Also searches for the text within each run's key, last error and stall reason. A label also
     /// matches if each of its words is in lower case, in upper case or capitalized.
     pub async fn search(&self, text: &str) -> Result<SearchResult, ClientError> {
-        let (store, text) = (&self.client.store, text.trim());
+        let store = &self.client.store;
+        let text = text.trim();
         let mut found: Vec<RunRow> = Vec::new();
-        let (mut since, mut many_open) = (None, false);
+        let mut since = None;
+        let mut many_open = false;
         if !text.is_empty() {
             if let Some(run) = self.run_named("", text).await? {
                 found.extend(store.run(run).await?);
@@ -43,7 +45,8 @@ impl Operator {
                 self.all_values().await?.into_iter().flat_map(|(_, values)| values.labels).collect();
             let values = labels.iter().map(|label| (label.as_str(), text)).chain(text.split_once('='));
             let conditions = values.filter_map(|(label, value)| LabelFilter::in_common_cases(label, value));
-            for condition in conditions.chain(text.parse().ok().filter(|_| text.contains(['<', '>']))) {
+            let comparison: Option<LabelFilter> = if text.contains(['<', '>']) { text.parse().ok() } else { None };
+            for condition in conditions.chain(comparison) {
                 let mut query = RunQuery::default();
                 query.labels.push(condition);
                 found.extend(store.query_runs(query, Page::first(MAX_RESULTS)).await?);
@@ -56,7 +59,9 @@ impl Operator {
             if since.is_some() {
                 let open = RunFilter { states: open_states(), ..RunFilter::default() };
                 many_open = self.total(open.clone()).await? > SCAN_LIMIT;
-                parts.extend((!many_open).then_some(RunFilter { created_before: since, ..open }));
+                if !many_open {
+                    parts.push(RunFilter { created_before: since, ..open });
+                }
             }
             for part in parts {
                 let with_text = RunFilter { text: Some(text.to_owned()), ..part.clone() };
@@ -84,7 +89,10 @@ impl Operator {
             return Ok(Some(run));
         }
         let mut found = self.find_by_name(tenant, name).await?;
-        if let Some(run) = name.split_once(':').and_then(|(run, _)| parse_id(run)).filter(|_| found.is_none()) {
+        if found.is_none()
+            && let Some((prefix, _)) = name.split_once(':')
+            && let Some(run) = parse_id(prefix)
+        {
             found = store.run(run).await?;
         }
         if found.is_none()

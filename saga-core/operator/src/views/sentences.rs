@@ -47,7 +47,9 @@ fn name_calls(shown: &mut HistoryEntry, run: &Run) {
     if step.child.is_some() {
         shown.step = Some(call_name(&step.step, call));
     }
-    if let Some(inputs) = shown.payload.as_mut().filter(|_| shown.kind == "step_intended") {
+    if shown.kind == "step_intended"
+        && let Some(inputs) = &mut shown.payload
+    {
         for evidence in evidence_in(run, step) {
             let input = &evidence.input;
             *inputs = inputs.replace(&format!("{input}: {}", evidence.json), &format!("{input}: {evidence}"));

@@ -84,7 +84,8 @@ impl ShardedStore {
     async fn first_number_from(&self, shard: usize, position: (Timestamp, u64)) -> Result<u64, StoreError> {
         let newest_first = AuditFilter { newest_first: true, ..AuditFilter::default() };
         let newest = self.read(shard, |store| store.audit(newest_first, 0, 1)).await?;
-        let (mut low, mut high) = (1, newest.first().map_or(0, |entry| entry.recorded.number) + 1);
+        let mut low = 1;
+        let mut high = newest.first().map_or(0, |entry| entry.recorded.number) + 1;
         while low < high {
             let middle = low.midpoint(high);
             if self.sort_key_of(shard, middle).await?.is_some_and(|at| at < position) {

@@ -77,7 +77,8 @@ impl ShardedStore {
 
     fn send_to_all<T: Send + 'static>(&self, request: impl Request<T>) -> JoinSet<(usize, Result<T, StoreError>)> {
         let send = |shard: usize| {
-            let (view, request) = (self.clone(), request.clone());
+            let view = self.clone();
+            let request = request.clone();
             async move { (shard, view.read(shard, request).await) }
         };
         self.indices().map(send).collect()
@@ -112,7 +113,8 @@ impl ShardedStore {
 
     /// Returns the first `Some` to arrive, with its shard. An error is returned only if no shard finds anything.
     async fn any<T: Send + 'static>(&self, request: impl Request<Option<T>>) -> Result<Option<(usize, T)>, StoreError> {
-        let (mut pending, mut failure) = (self.send_to_all(request), None);
+        let mut pending = self.send_to_all(request);
+        let mut failure = None;
         while let Some(result) = pending.join_next().await {
             match result {
                 Ok((shard, Ok(Some(found)))) => return Ok(Some((shard, found))),

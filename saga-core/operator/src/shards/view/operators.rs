@@ -188,7 +188,8 @@ wrap_store!(
         }
 
         fn operator_state(&self) -> Option<&dyn OperatorStateStore> {
-            self.shards.values.iter().all(|store| store.operator_state().is_some()).then_some(self)
+            let all_have_state = self.shards.values.iter().all(|store| store.operator_state().is_some());
+            if all_have_state { Some(self) } else { None }
         }
     }
 );
@@ -248,7 +249,9 @@ wrap_store!(
                 if state.is_on_every_shard() {
                     let mut changed = Err(Refused::StateChanged);
                     for shard in self.indices() {
-                        let (change, state, record) = (change.clone(), state.clone(), record.clone());
+                        let change = change.clone();
+                        let state = state.clone();
+                        let record = record.clone();
                         let copied = self.on(shard, |store| {
                             Box::pin(async move {
                                 let Some(state) = state.for_shard(store).await? else { return Ok(None) };

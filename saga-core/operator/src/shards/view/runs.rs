@@ -132,7 +132,9 @@ wrap_store!(
         }
 
         fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
-            let (shard, tenant, key) = (self.shards.table.index_of(tenant), tenant.to_owned(), key.to_owned());
+            let shard = self.shards.table.index_of(tenant);
+            let tenant = tenant.to_owned();
+            let key = key.to_owned();
             Box::pin(async move { self.read(shard, |store| store.find(&tenant, &key)).await })
         }
 

@@ -17,8 +17,10 @@ impl ShardedStore {
             return Ok(vec![warning]);
         }
         let mut warnings = Vec::new();
-        let (own, paused) = (self.all(|store| store.warnings()).await?, self.all(|store| store.paused()).await?);
-        let (anywhere, mut names) = (paused_anywhere(&paused), BTreeSet::new());
+        let own = self.all(|store| store.warnings()).await?;
+        let paused = self.all(|store| store.paused()).await?;
+        let anywhere = paused_anywhere(&paused);
+        let mut names = BTreeSet::new();
         let schedules = match self.schedules() {
             Some(_) => self.all_schedules(String::new(), LONGEST_BATCH).await?,
             None => Vec::new(),
@@ -45,7 +47,8 @@ impl ShardedStore {
         for (shard, run) in newest.iter().enumerate().filter_map(|(shard, rows)| Some((shard, rows.first()?.run))) {
             let found = self.all(move |store| store.run(run)).await?;
             if let Some(other) = self.indices().find(|other| *other != shard && found[*other].is_some()) {
-                let (one, other) = (self.name(shard), self.name(other));
+                let one = self.name(shard);
+                let other = self.name(other);
                 return Ok(Some(format!(
                     "the shards `{one}` and `{other}` have the same runs: give each a database of its own"
                 )));
