@@ -20,7 +20,7 @@ pub(crate) fn notation(headers: &HeaderMap) -> Result<Integers, Problem> {
 pub(crate) fn quote(json: &str) -> String {
     replace_scalars(json, |scalar| {
         let is_integer = scalar.bytes().all(|byte| matches!(byte, b'-' | b'0'..=b'9'));
-        (is_integer && !is_safe_integer(scalar)).then(|| format!("\"{scalar}\""))
+        if is_integer && !is_safe_integer(scalar) { Some(format!("\"{scalar}\"")) } else { None }
     })
 }
 

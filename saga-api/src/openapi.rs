@@ -40,9 +40,11 @@ fn any_of(schemas: &[Value]) -> Value {
 
 impl Registered {
     async fn read(operator: &Operator) -> Result<Registered, Problem> {
-        let (definitions, mut found) = (operator.definitions().await?, Registered::default());
+        let definitions = operator.definitions().await?;
+        let mut found = Registered::default();
         for definition in definitions.iter().map(|(row, _)| &row.definition) {
-            let (saga, version) = (&definition.saga, definition.version);
+            let saga = &definition.saga;
+            let version = definition.version;
             let input = operator.input_schema(definition).await?;
             if operator.definition_to_start(saga, None).await?.as_ref() == Some(definition) {
                 found.inputs.insert(saga.clone(), input.clone());
@@ -55,15 +57,26 @@ impl Registered {
             }
             for (name, schema) in operator.result_schemas(definition).await? {
                 let schemas = found.results.entry(type_name(&name)).or_default();
-                schemas.extend((!schemas.contains(&schema)).then_some(schema));
+                if !schemas.contains(&schema) {
+                    schemas.push(schema);
+                }
             }
             let notes = operator.signal_notes(definition).await?;
             for (name, schema) in operator.signal_schemas(definition).await? {
                 let notes = notes.get(&name).cloned().unwrap_or_default();
-                let direct = (!notes.two_people).then_some(if notes.is_request { "/requests/" } else { "/signals/" });
-                for segment in direct.into_iter().chain((notes.is_asked || notes.two_people).then_some("/answers/")) {
+                let mut segments = Vec::new();
+                // A signal that needs two people cannot be sent directly, but only as the answer to a review.
+                if !notes.two_people {
+                    segments.push(if notes.is_request { "/requests/" } else { "/signals/" });
+                }
+                if notes.is_asked || notes.two_people {
+                    segments.push("/answers/");
+                }
+                for segment in segments {
                     let schemas = found.signals.entry((segment, name.clone())).or_default();
-                    schemas.extend((!schemas.contains(&schema)).then(|| schema.clone()));
+                    if !schemas.contains(&schema) {
+                        schemas.push(schema.clone());
+                    }
                 }
             }
         }
@@ -114,7 +127,8 @@ pub(crate) async fn document(operator: &Operator, base: &str, rate: NonZeroU32) 
     let settings =
         SchemaSettings::draft2020_12().with(|settings| settings.definitions_path = "/components/schemas".into());
     let mut schemas = settings.for_serialize().into_generator();
-    let (mut paths, mut ids) = (Map::new(), BTreeSet::new());
+    let mut paths = Map::new();
+    let mut ids = BTreeSet::new();
     for operation in handlers::operations() {
         for variant in registered.variants(&operation) {
             let mut id = identifier(&format!("{} {}", operation.id, variant.name));
@@ -153,7 +167,9 @@ pub(crate) async fn document(operator: &Operator, base: &str, rate: NonZeroU32) 
 fn identifier(name: &str) -> String {
     let mut words = String::new();
     for (character, previous) in name.chars().zip([' '].into_iter().chain(name.chars())) {
-        words.extend((character.is_ascii_uppercase() && previous.is_ascii_lowercase()).then_some(' '));
+        if character.is_ascii_uppercase() && previous.is_ascii_lowercase() {
+            words.push(' ');
+        }
         words.push(if character.is_ascii_alphanumeric() { character.to_ascii_lowercase() } else { ' ' });
     }
     Vec::from_iter(words.split_whitespace()).join("_")

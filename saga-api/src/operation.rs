@@ -72,7 +72,8 @@ impl Operation {
                 large_integers::notation(&parts.headers)?,
             ))
         });
-        let (input, output) = (schema_of::<B>(), SchemaGenerator::subschema_for::<R>);
+        let input = schema_of::<B>();
+        let output = SchemaGenerator::subschema_for::<R>;
         Operation { method: Method::POST, path, id, summary, input, output, route }
     }
 }

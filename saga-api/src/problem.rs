@@ -80,7 +80,8 @@ impl Problem {
         self.uri == kind.uri()
     }
 
-    /// Whether an output is valid depends on the review, and not on the request alone. So an invalid one is a conflict.
+    /// Turns an invalid value into a conflict, for a request that supplies a step's output. Whether that output is
+    /// valid depends on the review, and not on the request alone.
     pub(crate) fn about_output(self) -> Problem {
         if self.is(Kind::INVALID) { Problem::new(Kind::OUTPUT_MISMATCH, self.detail) } else { self }
     }

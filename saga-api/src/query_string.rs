@@ -12,7 +12,8 @@ pub(crate) fn parse<T: DeserializeOwned>(query: &str, parameters: &Map<String, V
     if query.len() > MAX_QUERY {
         return Err(Problem::new(Kind::QUERY_TOO_LONG, format!("the limit is {MAX_QUERY} bytes")));
     }
-    let (malformed, mut values) = (|detail: String| Problem::new(Kind::MALFORMED, detail), Map::new());
+    let malformed = |detail: String| Problem::new(Kind::MALFORMED, detail);
+    let mut values = Map::new();
     for (name, text) in form_urlencoded::parse(query.as_bytes()).into_owned() {
         let Some(schema) = parameters.get(&name) else {
             let known = Vec::from_iter(parameters.keys().map(String::as_str)).join(", ");

@@ -91,7 +91,7 @@ impl Api {
 /// Returns the token in the header `Authorization: Bearer <token>`.
 pub fn bearer_token(request: &Parts) -> Option<&str> {
     let (scheme, token) = request.headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
-    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
+    if scheme.eq_ignore_ascii_case("bearer") { Some(token.trim()) } else { None }
 }
 
 /// Identifies the caller, applies its rate limit, and adds its [`Operator`] to the request.
@@ -127,9 +127,9 @@ impl Gate {
                 Problem::new(Kind::RATE_LIMITED, format!("the limit is {} requests per second", self.api.rate));
             return Err(Box::new(([(header::RETRY_AFTER, seconds.to_string())], problem).into_response()));
         }
-        let own =
+        let semaphore =
             slots.entry(identity.principal.actor.id.clone()).or_insert_with(|| Semaphore::new(MAX_CONCURRENT).into());
-        let Ok(slot) = own.clone().try_acquire_owned() else {
+        let Ok(slot) = semaphore.clone().try_acquire_owned() else {
             let problem =
                 Problem::new(Kind::RATE_LIMITED, format!("the limit is {MAX_CONCURRENT} requests in progress"));
             return Err(Box::new(([(header::RETRY_AFTER, "1")], problem).into_response()));

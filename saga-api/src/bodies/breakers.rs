@@ -30,7 +30,8 @@ pub(crate) struct Breaker {
 
 impl From<BreakerView> for Breaker {
     fn from(BreakerView { name, state, since, code, maintenance_until, opened_by, .. }: BreakerView) -> Breaker {
-        let (since, maintenance_until) = (since.map(Time), maintenance_until.map(Time));
+        let since = since.map(Time);
+        let maintenance_until = maintenance_until.map(Time);
         Breaker { name, state: state.name(), since, code, maintenance_until, opened_by }
     }
 }

@@ -40,7 +40,9 @@ impl From<FailureCause> for Cause {
     fn from(
         FailureCause { saga, step, code, review, phase, runs, since, message, amounts, .. }: FailureCause,
     ) -> Cause {
-        let (review, phase, since) = (review.map(ReviewReason), phase.map(Phase::name), Time(since));
+        let review = review.map(ReviewReason);
+        let phase = phase.map(Phase::name);
+        let since = Time(since);
         Cause {
             saga,
             step,

@@ -173,13 +173,18 @@ impl PageSize {
 
 fn context(pairs: BTreeMap<String, String>) -> Option<RunContext> {
     let mut context = RunContext::default();
-    pairs.into_iter().for_each(|(name, value)| context.insert(name, value));
-    context.validate().is_ok().then_some(context)
+    for (name, value) in pairs {
+        context.insert(name, value);
+    }
+    context.validate().ok()?;
+    Some(context)
 }
 
 /// JSON Schema counts `5.0` as an integer.
 fn integer(number: f64, max: u32) -> Option<u32> {
-    (number.fract() == 0.0 && (0.0..=f64::from(max)).contains(&number)).then_some(number as u32)
+    let is_whole = number.fract() == 0.0;
+    let is_in_range = (0.0..=f64::from(max)).contains(&number);
+    if is_whole && is_in_range { Some(number as u32) } else { None }
 }
 
 fn one_of(names: impl Iterator<Item = &'static str>) -> String {
@@ -196,7 +201,10 @@ fn timestamp(text: &str) -> Option<Timestamp> {
 
 fn cursor(text: &str) -> Option<(Timestamp, RunId, u32)> {
     let is_valid = text.len() == 56 && text.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'));
-    let (time, rest) = text.split_at_checked(16).filter(|_| is_valid)?;
+    if !is_valid {
+        return None;
+    }
+    let (time, rest) = text.split_at_checked(16)?;
     let (run, review) = rest.split_at_checked(32)?;
     let time = i64::from_str_radix(time, 16).map_or(Timestamp::LATEST, Timestamp).min(Timestamp::LATEST);
     Some((time, RunId(run.parse().ok()?), u32::from_str_radix(review, 16).ok()?))
@@ -208,5 +216,6 @@ fn label(text: &str) -> Option<LabelFilter> {
     let digits = number.strip_prefix('-').unwrap_or(number);
     let is_integer = (1..=18).contains(&digits.len()) && digits.bytes().all(|digit| digit.is_ascii_digit());
     let is_word = name.bytes().all(|character| character.is_ascii_alphanumeric() || character == b'_');
-    text.parse().ok().filter(|_| is_word && (rest.starts_with('=') || is_integer))
+    let has_valid_value = rest.starts_with('=') || is_integer;
+    if is_word && has_valid_value { text.parse().ok() } else { None }
 }

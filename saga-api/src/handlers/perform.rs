@@ -24,7 +24,10 @@ pub(super) type Performed = (ActionResult, Option<ActionOutcome>);
 
 /// Returns the result of the earlier request with this call's idempotency key, if there is one. A dry run ignores keys.
 pub(super) async fn replay(call: &Call, common: &Common) -> Result<Option<Replay>, Problem> {
-    let Some(key) = call.key.as_ref().filter(|_| !common.dry_run) else { return Ok(None) };
+    if common.dry_run {
+        return Ok(None);
+    }
+    let Some(key) = &call.key else { return Ok(None) };
     Ok(call.operator.replay(key).await?.transpose()?)
 }
 
@@ -40,11 +43,10 @@ pub(super) async fn perform(
     if common.dry_run {
         let plan = call.operator.plan(action).await?;
         plan.check(&common.reason)?;
-        let (proposes, version) = (plan.details.proposes, plan.details.version);
         let plan = Some(Plan {
             token: plan.token,
-            proposes,
-            version,
+            proposes: plan.details.proposes,
+            version: plan.details.version,
             effects: Vec::new(),
             effects_unknown: None,
             warnings: Vec::new(),
@@ -55,7 +57,8 @@ pub(super) async fn perform(
         ));
     }
     let mut conditions = Conditions::default();
-    (conditions.plan, conditions.key) = (common.plan, call.key.clone());
+    conditions.plan = common.plan;
+    conditions.key = call.key.clone();
     let (outcome, replayed) = call.operator.perform_or_replay(&action, &common.reason, &conditions).await??;
     Ok(performed(run, outcome, replayed))
 }
@@ -74,9 +77,10 @@ pub(super) async fn perform_on_latest_turn(
             performed => return Ok((run, performed?)),
         };
         let latest = call.latest_turn().await?;
-        if std::mem::replace(&mut run, latest) == latest {
+        if latest == run {
             return Err(refusal);
         }
+        run = latest;
     }
     Err(Problem::new(Kind::STALE, "nothing was done, because each turn ended before the action reached it: try again"))
 }

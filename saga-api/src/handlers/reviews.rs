@@ -19,15 +19,17 @@ use std::time::Duration;
 
 pub(super) async fn list(call: Call, parameters: ReviewParameters) -> Result<ReviewList, Problem> {
     let ReviewParameters { settled, saga, tenant, owner, assignee, reason, step, code, limit, cursor } = parameters;
-    let (settled, reason) = (settled.unwrap_or_default(), reason.map(|reason| reason.0));
+    let settled = settled.unwrap_or_default();
+    let reason = reason.map(|reason| reason.0);
     let filter = ReviewFilter { settled, run: None, saga, owner, reason, assignee };
     let mut query = tenant.into_iter().fold(filter.into(), ReviewQuery::tenant);
     (query.step, query.code) = (step, code);
     query.after = cursor.map(|cursor| cursor.0);
     let limit = PageSize::or_default(limit);
     let mut views = call.operator.query_reviews(query, Page::first(limit + 1)).await?;
-    let has_more = views.drain(views.len().min(limit as usize)..).next().is_some();
-    let next = views.last().filter(|_| has_more).map(|last| Cursor((last.opened, last.run, last.review)));
+    let has_more = views.len() > limit as usize;
+    views.truncate(limit as usize);
+    let next = if has_more { views.last().map(|last| Cursor((last.opened, last.run, last.review))) } else { None };
     let amounts = call.operator.amounts_in_review(&views).await?;
     let review = |view: ReviewView| {
         let amount = amounts.get(&(view.run, view.review));
@@ -37,7 +39,8 @@ pub(super) async fn list(call: Call, parameters: ReviewParameters) -> Result<Rev
 }
 
 pub(super) async fn show(call: Call, _: NoParameters) -> Result<ReviewDetails, Problem> {
-    let (page, number) = (call.operator.run(call.run()?, false).await?, call.number("review")?);
+    let page = call.operator.run(call.run()?, false).await?;
+    let number = call.number("review")?;
     let view = page.questions.iter().find(|view| view.review == number).ok_or_else(no_such_review)?;
     let amount = call.operator.amounts_in_review(std::slice::from_ref(view)).await?.into_values().next();
     let failed = call.operator.describe_failed_decision(&page, number).await?;
@@ -57,18 +60,16 @@ pub(super) async fn answer(call: Call, body: Answer) -> Result<ActionResult, Pro
         return Ok(result);
     }
     asking.retain(|view| view.reason == Reason::AnswerWanted && view.step.as_deref() == Some(call.text("signal")));
-    asking.retain(|view| body.review.as_ref().map_or(!view.offers.is_empty(), |number| number.0 == view.review));
-    let view = match (asking.pop(), asking.is_empty()) {
-        (Some(view), true) => view,
-        (Some(_), false) => {
-            return Err(Problem::new(Kind::REFUSED, "several reviews ask for this signal: set `review`"));
-        }
-        (None, _) => {
-            return Err(Problem::new(
-                Kind::REFUSED,
-                "the run has no open review that asks for this signal, at least not yet",
-            ));
-        }
+    match &body.review {
+        Some(number) => asking.retain(|view| view.review == number.0),
+        None => asking.retain(|view| !view.offers.is_empty()),
+    }
+    if asking.len() > 1 {
+        return Err(Problem::new(Kind::REFUSED, "several reviews ask for this signal: set `review`"));
+    }
+    let Some(view) = asking.pop() else {
+        let detail = "the run has no open review that asks for this signal, at least not yet";
+        return Err(Problem::new(Kind::REFUSED, detail));
     };
     let action = OperatorAction::Answer { run, review: view.review, value: body.value.0.get().to_owned() };
     settle(&call, &view, action, Some(Action::MarkApplied), body.common(), wait_or_default(body.wait.as_ref())).await
@@ -85,15 +86,17 @@ pub(super) async fn mark_applied(call: Call, body: MarkApplied) -> Result<Action
     make(&call, decision, body.common(), wait_or_default(body.wait.as_ref())).await.map_err(Problem::about_output)
 }
 
-/// It does not wait for a worker, because the review may leave the caller's access.
+/// Unlike the other decisions, this does not wait for a worker, because the review may leave the caller's access.
 pub(super) async fn escalate(call: Call, body: Escalate) -> Result<ActionResult, Problem> {
-    let (run, decision) = (call.run()?, Decision::Escalate { owner: body.owner.0.clone() });
+    let run = call.run()?;
+    let decision = Decision::Escalate { owner: body.owner.0.clone() };
     let action = OperatorAction::Decide { run, review: call.number("review")?, decision, seen: None };
     Ok(perform(&call, Some(run), action, body.common()).await?.0)
 }
 
 pub(super) async fn approve(call: Call, body: Approve) -> Result<ActionResult, Problem> {
-    let (view, output) = (find(&call).await?, body.output.as_ref().map(|output| output.0.get().to_owned()));
+    let view = find(&call).await?;
+    let output = body.output.as_ref().map(|output| output.0.get().to_owned());
     let action = OperatorAction::Approve {
         run: view.run,
         review: view.review,
@@ -109,7 +112,8 @@ pub(super) async fn approve(call: Call, body: Approve) -> Result<ActionResult, P
 
 pub(super) async fn withdraw(call: Call, body: Withdraw) -> Result<ActionResult, Problem> {
     let view = find(&call).await?;
-    let (run, review) = (view.run, view.review);
+    let run = view.run;
+    let review = view.review;
     let action =
         OperatorAction::Withdraw { run, review, seen_proposal: Some(proposal_time(&view, body.proposed_at.0)) };
     Ok(perform(&call, Some(run), action, body.common()).await?.0)
@@ -122,7 +126,8 @@ fn proposal_time(view: &ReviewView, given: Timestamp) -> Timestamp {
 }
 
 async fn make(call: &Call, decision: Decision, common: Common, wait: Duration) -> Result<ActionResult, Problem> {
-    let (view, kind) = (find(call).await?, decision.action());
+    let view = find(call).await?;
+    let kind = decision.action();
     let action = OperatorAction::Decide { run: view.run, review: view.review, decision, seen: None };
     settle(call, &view, action, Some(kind), common, wait).await
 }

@@ -16,8 +16,9 @@ use std::time::Duration;
 use uuid::Uuid;
 
 pub(super) async fn start(call: Call, body: Start) -> Result<ActionResult, Problem> {
-    let (common, mut start) = (body.common(), NewStart::new(call.text("saga"), body.input.0.get()));
-    start.version = call.path.contains_key("version").then(|| call.number("version")).transpose()?;
+    let common = body.common();
+    let mut start = NewStart::new(call.text("saga"), body.input.0.get());
+    start.version = if call.path.contains_key("version") { Some(call.number("version")?) } else { None };
     start.tenant =
         body.tenant.map_or_else(|| call.operator.only_tenant().unwrap_or_default().to_owned(), |name| name.0);
     start.key = body.key.map(|key| key.0);
@@ -56,20 +57,23 @@ pub(super) async fn take_over(call: Call, body: TakeOver) -> Result<ActionResult
 }
 
 pub(super) async fn restart(call: Call, body: Restart) -> Result<ActionResult, Problem> {
-    let (common, key) = (body.common(), body.key.map(|key| key.0));
+    let common = body.common();
+    let key = body.key.map(|key| key.0);
     let action = OperatorAction::RestartWithStoredInput { run: call.run()?, key };
     Ok(perform(&call, None, action, common).await?.0)
 }
 
 pub(super) async fn signal(call: Call, body: Signal) -> Result<ActionResult, Problem> {
-    let (signal, value) = (call.text("signal"), body.value.0.get());
+    let signal = call.text("signal");
+    let value = body.value.0.get();
     let action = |run| OperatorAction::Signal { run, signal: signal.to_owned(), value: value.to_owned() };
     let (_, (result, _)) = perform_on_latest_turn(&call, action, body.common()).await?;
     Ok(result)
 }
 
 pub(super) async fn ask(call: Call, body: Ask) -> Result<ActionResult, Problem> {
-    let (request, value) = (call.text("signal"), body.value.0.get());
+    let request = call.text("signal");
+    let value = body.value.0.get();
     let action = |run| OperatorAction::Ask { run, request: request.to_owned(), value: value.to_owned() };
     let (run, (mut result, outcome)) = perform_on_latest_turn(&call, action, body.common()).await?;
     if let Some(ActionOutcome::Asked { request, .. }) = outcome {

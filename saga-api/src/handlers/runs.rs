@@ -14,7 +14,8 @@ use saga_operator::Code;
 use saga_operator::details::Relation;
 
 pub(super) async fn caller(call: Call, _: NoParameters) -> Result<Caller, Problem> {
-    let (principal, access) = (call.operator.principal(), call.operator.access());
+    let principal = call.operator.principal();
+    let access = call.operator.access();
     Ok(Caller {
         id: principal.actor.id.clone(),
         name: principal.actor.name.clone(),
@@ -40,7 +41,8 @@ pub(super) async fn list(call: Call, parameters: RunParameters) -> Result<RunLis
     if label.len() > MAX_LABELS {
         return Err(Problem::new(Kind::MALFORMED, format!("expected at most {MAX_LABELS} conditions on labels")));
     }
-    let (created_from, created_before) = (created_from.map(|at| at.0), created_before.map(|at| at.0));
+    let created_from = created_from.map(|at| at.0);
+    let created_before = created_before.map(|at| at.0);
     let filter = RunFilter { saga, tenant, key, step, created_from, created_before, ..RunFilter::default() };
     let mut query = RunQuery::from(filter).in_states(state.into_iter().map(|state| state.0));
     if code.is_some() && query.filter.states.is_empty() {
@@ -51,11 +53,13 @@ pub(super) async fn list(call: Call, parameters: RunParameters) -> Result<RunLis
     query.after = cursor.map(|Cursor((created, run, _))| (created, run));
     let limit = PageSize::or_default(limit);
     let mut runs = call.operator.query_runs(query, Page::first(limit + 1)).await?;
-    let has_more = runs.drain(runs.len().min(limit as usize)..).next().is_some();
-    let next = runs.last().filter(|_| has_more).map(|last| Cursor((last.created, last.run, 0)));
+    let has_more = runs.len() > limit as usize;
+    runs.truncate(limit as usize);
+    let next = if has_more { runs.last().map(|last| Cursor((last.created, last.run, 0))) } else { None };
     let restarts = call.operator.restarts_of(&runs).await?;
     let listed = |status: saga_core::Status| {
-        let (restart, mut run) = (restarts.get(&status.run).copied(), Run::from(status));
+        let restart = restarts.get(&status.run).copied();
+        let mut run = Run::from(status);
         run.restarted_as = restart.map(Into::into);
         run
     };
