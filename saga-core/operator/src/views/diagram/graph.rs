@@ -114,32 +114,39 @@ impl<'a> Graph<'a> {
         }
     }
 
+    /// Describes the fork that starts at the node `fork`, and whose branches end at the nodes in `ends`.
     fn fork(&self, fork: usize, ends: &[usize], joined: usize) -> Fork {
         let is_race = fork > 0 && self.roles[fork - 1] == Role::Race;
         let shared_end = if let [end] = ends { *end } else { joined };
-        // A branch can end before its first node. Such an edge does not tell which branch it belongs to.
-        let (own, shortcuts): (Vec<usize>, Vec<usize>) =
+        // An *entry* is an edge from the fork into a branch. A branch can also end before its first node. Such a
+        // *shortcut* does not tell which branch it belongs to, so it is added to all of them.
+        let (entries, shortcuts): (Vec<usize>, Vec<usize>) =
             self.next[fork].iter().partition(|edge| (fork + 1..shared_end).contains(&self.target(**edge)));
         let mut branches: Vec<Vec<usize>> = match ends {
-            [_] if is_race => self.unconnected(own, fork, shared_end),
-            [_] => vec![own],
+            [_] if is_race => self.branches_of_race(entries, fork, shared_end),
+            [_] => vec![entries],
             _ => {
                 let branch_of = |edge: &usize| ends.iter().position(|end| self.target(*edge) <= *end);
-                let edges_of = |branch| own.iter().copied().filter(|edge| branch_of(edge) == Some(branch)).collect();
+                let edges_of =
+                    |branch| entries.iter().copied().filter(|edge| branch_of(edge) == Some(branch)).collect();
                 (0..ends.len()).map(edges_of).collect()
             }
         };
         if branches.is_empty() {
             branches.push(Vec::new());
         }
-        branches.iter_mut().for_each(|edges| edges.extend(&shortcuts));
+        for edges in &mut branches {
+            edges.extend(&shortcuts);
+        }
         Fork { joined, is_race, is_per_item: branches.len() == 1, branches }
     }
 
-    /// Groups the entries of a race by branch. Its branches share their end node, but no other.
-    fn unconnected(&self, mut entries: Vec<usize>, fork: usize, end: usize) -> Vec<Vec<usize>> {
+    /// Groups the entries of a race by branch. Its branches share their end node, but no other. So an entry starts a
+    /// new branch if its target lies beyond all nodes that the earlier entries reach.
+    fn branches_of_race(&self, mut entries: Vec<usize>, fork: usize, end: usize) -> Vec<Vec<usize>> {
         entries.sort_by_key(|edge| self.target(*edge));
-        let (mut branches, mut last_reached): (Vec<Vec<usize>>, usize) = (Vec::new(), fork);
+        let mut branches: Vec<Vec<usize>> = Vec::new();
+        let mut last_reached = fork;
         for entry in entries {
             let mut node = self.target(entry);
             match branches.last_mut() {

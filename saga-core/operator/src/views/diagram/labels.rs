@@ -6,26 +6,31 @@ pub(super) fn in_words(pattern: &str, signal: Option<&str>) -> String {
         return format!("{}\u{2026}", in_words(start, signal));
     }
     let pattern = pattern.replace("|(", "| (").replace(" if(", " if (");
-    let arm = |arm: &str| match split(arm, " if ")[..] {
+    let mut arms = Vec::from_iter(split(&pattern, " | ").into_iter().map(|arm| describe_arm(arm, signal)));
+    arms.dedup();
+    arms.join(" or ")
+}
+
+/// Describes a pattern with its guard, if it has one.
+fn describe_arm(arm: &str, signal: Option<&str>) -> String {
+    match split(arm, " if ")[..] {
         [""] => String::new(),
         [pattern, guard] => match describe(pattern, signal) {
             Some(case) => format!("{case}, if {guard}"),
             None => format!("if {guard}"),
         },
         _ => describe(arm, signal).unwrap_or_else(|| "otherwise".to_owned()),
-    };
-    let mut arms = Vec::from_iter(split(&pattern, " | ").into_iter().map(arm));
-    arms.dedup();
-    arms.join(" or ")
+    }
 }
 
 /// Returns `None` for a pattern that matches everything.
 fn describe(pattern: &str, signal: Option<&str>) -> Option<String> {
-    let each = |parts: Vec<&str>| Vec::from_iter(parts.into_iter().map(|part| describe(part, signal)));
     let alternatives = split(pattern, " | ");
     if alternatives.len() > 1 {
-        return Some(each(alternatives).into_iter().collect::<Option<Vec<_>>>()?.join(" or "));
+        let cases: Option<Vec<String>> = alternatives.into_iter().map(|part| describe(part, signal)).collect();
+        return Some(cases?.join(" or "));
     }
+    // Strip what only binds the value, such as `name @`, `&`, `ref` and `mut`.
     let pattern = split(pattern, " @ ").pop()?.trim_start_matches('&').trim_start_matches("ref ");
     let pattern = pattern.trim_start_matches("mut ");
     if pattern.starts_with(['"', '\'', '[']) {
@@ -33,14 +38,11 @@ fn describe(pattern: &str, signal: Option<&str>) -> Option<String> {
     }
     let (path, fields) = pattern.split_once(['(', '{']).unwrap_or((pattern, ""));
     let fields = split(fields.strip_suffix([')', '}']).unwrap_or(fields), ",");
-    let field = |field: &&str| match split(field, " : ")[..] {
-        [name, value] => Some(format!("{name} is {}", describe(value, None)?)),
-        _ if *field == "None" => describe(field, None),
-        _ => describe(field, signal),
-    };
-    let fields = if pattern == path { Vec::new() } else { Vec::from_iter(fields.iter().map(field)) };
+    let has_fields = pattern != path;
+    let fields: Vec<Option<String>> =
+        if has_fields { fields.iter().map(|field| describe_field(field, signal)).collect() } else { Vec::new() };
     let content = Vec::from_iter(fields.iter().flatten().cloned()).join(", ");
-    let content = Some(content).filter(|content| !content.is_empty());
+    let content = if content.is_empty() { None } else { Some(content) };
     let with_content = |name: &str| Some(content.as_ref().map_or(name.to_owned(), |text| format!("{name}: {text}")));
     match path.rsplit("::").next()?.trim() {
         "Ok" => with_content("succeeded"),
@@ -58,9 +60,22 @@ fn describe(pattern: &str, signal: Option<&str>) -> Option<String> {
     }
 }
 
+/// Describes one field of a struct or tuple pattern. Returns `None` if it matches everything.
+fn describe_field(field: &str, signal: Option<&str>) -> Option<String> {
+    match split(field, " : ")[..] {
+        [name, value] => Some(format!("{name} is {}", describe(value, None)?)),
+        // A nested `None` is a part of the value, not the timeout of the wait.
+        _ if field == "None" => describe(field, None),
+        _ => describe(field, signal),
+    }
+}
+
 fn is_binding(name: &str) -> bool {
-    let is_variable = name.starts_with(|first: char| first.is_lowercase() || first == '_') && !name.contains(' ');
-    matches!(name, "" | "..") || is_variable && !matches!(name, "true" | "false")
+    match name {
+        "" | ".." => true,
+        "true" | "false" => false,
+        _ => name.starts_with(|first: char| first.is_lowercase() || first == '_') && !name.contains(' '),
+    }
 }
 
 /// Splits a text at each separator that is outside brackets and strings.
@@ -72,7 +87,7 @@ fn split<'a>(text: &'a str, separator: &str) -> Vec<&'a str> {
     let mut is_escaped = false;
     for (index, character) in text.char_indices() {
         match character {
-            _ if std::mem::take(&mut is_escaped) => {}
+            _ if is_escaped => is_escaped = false,
             '\\' => is_escaped = true,
             '"' => is_quoted = !is_quoted,
             _ if is_quoted => {}

@@ -9,8 +9,14 @@
 use super::calls::{Call, Exit, Operation};
 use super::graph::{Graph, Role};
 
-/// Identifies one execution of a fork: the number of calls made before it, and its node.
-type FrameId = (usize, usize);
+/// Identifies one execution of a fork.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct FrameId {
+    /// The number of calls made before it.
+    calls_before: usize,
+    /// The node at which the fork starts.
+    fork: usize,
+}
 
 /// The next action of a branch, or of the body itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -82,6 +88,20 @@ impl State {
         self.frames.iter_mut().rev().find(|frame| frame.id == id)
     }
 
+    /// Removes a frame and the frames inside it. Returns the calls for which their threads were waiting.
+    fn remove_frame(&mut self, id: FrameId) -> Vec<usize> {
+        let mut removed = vec![Some(id)];
+        // A frame comes after its parent, so one pass finds all descendants.
+        self.frames.retain(|frame| {
+            let is_inside = removed.contains(&frame.parent);
+            if is_inside {
+                removed.push(Some(frame.id));
+            }
+            !is_inside && frame.id != id
+        });
+        self.blocked.extract_if(.., |(_, thread)| removed.contains(&thread.frame)).map(|(call, _)| call).collect()
+    }
+
     fn with(mut self, action: Action, frame: Option<FrameId>) -> State {
         self.running = Some(Thread { action, frame });
         self
@@ -139,8 +159,10 @@ impl<'a> Machine<'a> {
     fn follow(&self, mut state: State, edge: usize, frame: Option<FrameId>) -> Transitions {
         let node = self.graph.target(edge);
         let passes = Event { edge: Some(edge), call: None };
-        if let Some(id @ (_, fork)) = frame
-            && self.graph.forks.get(&fork).is_some_and(|known| !(fork + 1..known.joined).contains(&node))
+        // A branch that leaves its fork before the join has failed.
+        if let Some(id) = frame
+            && let Some(fork) = self.graph.forks.get(&id.fork)
+            && !(id.fork + 1..fork.joined).contains(&node)
         {
             return silent(self.end_branch(state, id, Some(edge)));
         }
@@ -156,7 +178,7 @@ impl<'a> Machine<'a> {
             (Role::BranchEnd, Some(id)) => self.end_branch(state, id, None),
             (Role::BlockFailed, _) => self.withdraw(state, Thread { action: onward, frame }, false),
             (Role::Fork, _) => {
-                let id = (state.made, node);
+                let id = FrameId { calls_before: state.made, fork: node };
                 state.frames.push(Frame {
                     id,
                     parent: frame,
@@ -212,11 +234,11 @@ impl<'a> Machine<'a> {
     /// Starts the next branch of a frame, or continues after its last branch has ended.
     fn start_or_join(&self, mut state: State, index: usize) -> Vec<State> {
         let frame = state.frames[index];
-        let Some(fork) = self.graph.forks.get(&frame.id.1) else { return Vec::new() };
+        let Some(fork) = self.graph.forks.get(&frame.id.fork) else { return Vec::new() };
         let Some(branch) = frame.starting else { return self.close(state, frame.id, frame.failure) };
         let mut next = Vec::new();
         if fork.is_per_item {
-            if !self.assumes_prompt_starts || !self.has_a_result_since(frame.id.0, state.made) {
+            if !self.assumes_prompt_starts || !self.has_a_result_since(frame.id.calls_before, state.made) {
                 next = self.start_branch(&state, frame.id, &fork.branches[0]);
             }
         } else if let Some(edges) = fork.branches.get(branch) {
@@ -251,7 +273,8 @@ impl<'a> Machine<'a> {
 
     /// Ends a branch. `failure` is the edge by which it leaves the fork, if it has failed.
     fn end_branch(&self, mut state: State, id: FrameId, failure: Option<usize>) -> Vec<State> {
-        let (Some(fork), mut next) = (self.graph.forks.get(&id.1), Vec::new()) else { return Vec::new() };
+        let Some(fork) = self.graph.forks.get(&id.fork) else { return Vec::new() };
+        let mut next = Vec::new();
         if fork.is_race {
             next = self.close(state.clone(), id, failure);
             // A per-item race is either a `first!`, or an `all!` that only a failure decides.
@@ -260,10 +283,15 @@ impl<'a> Machine<'a> {
             }
         }
         let Some(frame) = state.frame(id) else { return next };
-        (frame.live, frame.failure) = (frame.live.saturating_sub(1), frame.failure.or(failure));
-        if fork.is_per_item && frame.starting.is_none() && frame.has_items {
+        frame.live = frame.live.saturating_sub(1);
+        frame.failure = frame.failure.or(failure);
+        // The limit of an `all!` is unknown. So either a further item starts now, or there are no more items.
+        let may_start_item = fork.is_per_item && frame.starting.is_none() && frame.has_items;
+        if may_start_item {
             next.extend(self.start_branch(&state, id, &fork.branches[0]));
-            state.frame(id).into_iter().for_each(|frame| frame.has_items = false);
+            if let Some(frame) = state.frame(id) {
+                frame.has_items = false;
+            }
         }
         next.push(state);
         next
@@ -271,19 +299,9 @@ impl<'a> Machine<'a> {
 
     /// Removes a frame with all threads in it, and continues after its fork.
     fn close(&self, mut state: State, id: FrameId, failure: Option<usize>) -> Vec<State> {
-        let (Some(fork), Some(&mut Frame { parent, .. })) = (self.graph.forks.get(&id.1), state.frame(id)) else {
-            return Vec::new();
-        };
-        let mut closed = vec![Some(id)];
-        state.frames.retain(|frame| {
-            let is_inside = closed.contains(&frame.parent);
-            if is_inside {
-                closed.push(Some(frame.id));
-            }
-            !is_inside && frame.id != id
-        });
-        let losers: Vec<usize> =
-            state.blocked.extract_if(.., |(_, thread)| closed.contains(&thread.frame)).map(|(call, _)| call).collect();
+        let Some(fork) = self.graph.forks.get(&id.fork) else { return Vec::new() };
+        let Some(parent) = state.frame(id).map(|frame| frame.parent) else { return Vec::new() };
+        let losers = state.remove_frame(id);
         // The calls that are still blocked in the frame lose. This path is possible only if the journal agrees.
         let joining = self.graph.next[fork.joined - 1].first().copied();
         let Some(edge) = failure.or(joining) else { return Vec::new() };
@@ -298,7 +316,8 @@ impl<'a> Machine<'a> {
         }
     }
 
-    /// Continues with `thread`, possibly after a call that undoes withdrawn calls.
+    /// Continues with `thread`, possibly after a call that undoes withdrawn calls. If that call `is_required`, there is
+    /// no path without it.
     fn withdraw(&self, state: State, thread: Thread, is_required: bool) -> Vec<State> {
         let mut next = Vec::new();
         let is_withdrawal = |call: &Call<'_>| matches!(call.operation, Operation::Withdrawal | Operation::NeverBegan);

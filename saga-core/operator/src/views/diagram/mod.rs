@@ -13,7 +13,7 @@ mod possible;
 
 pub use marks::{Here, Mark, Visit};
 
-use graph::{Graph, Role};
+use graph::{Fork, Graph, Role};
 use paths::Agreement;
 use saga_model::contract::Reversibility;
 use saga_model::definition::{Shape, StoredDefinition};
@@ -110,10 +110,12 @@ impl Diagram {
             let is_hidden = node > 0 && matches!(graph.roles[node], Role::BranchEnd | Role::Race);
             if is_hidden { graph.next[node].first().map(|edge| graph.target(*edge)) } else { None }
         };
+        // An edge that the run has provably taken is always shown.
         let impossible_edges = &possible::impossible_edges(definition, graph) - &agreement.edges;
         let is_possible = |edge: usize| !impossible_edges.contains(&edge);
-        let impossible = &graph.reachable(|_| true) - &graph.reachable(is_possible);
-        let is_shown = |node: &usize| successor(*node).is_none() && !impossible.contains(node);
+        // Also hide the nodes to which only impossible edges lead.
+        let impossible_nodes = &graph.reachable(|_| true) - &graph.reachable(is_possible);
+        let is_shown = |node: &usize| successor(*node).is_none() && !impossible_nodes.contains(node);
         let shown: Vec<usize> = (0..graph.roles.len()).filter(is_shown).collect();
         let node = |index: &usize| {
             let (kind, text, caption) = describe(definition, graph, *index);
@@ -123,13 +125,10 @@ impl Diagram {
             let stored = &graph.edges[*index];
             let from = graph.source(*index);
             let to = graph.target(*index);
-            let skips_items =
-                graph.roles[to] == Role::BranchEnd && graph.forks.get(&from).is_some_and(|fork| fork.is_per_item);
-            let signal = if let Role::Signal(name) = graph.roles[from] { Some(name) } else { None };
             Some(Edge {
                 from: shown.binary_search(&from).ok()?,
                 to: shown.binary_search(&successor(to).unwrap_or(to)).ok()?,
-                label: if skips_items { "no items".to_owned() } else { labels::in_words(&stored.label, signal) },
+                label: edge_label(graph, *index),
                 pattern: stored.label.clone(),
                 is_refusal: stored.refused,
                 is_taken: agreement.edges.contains(index),
@@ -143,6 +142,17 @@ impl Diagram {
     }
 }
 
+fn edge_label(graph: &Graph<'_>, edge: usize) -> String {
+    let from = graph.source(edge);
+    let ends_branch = graph.roles[graph.target(edge)] == Role::BranchEnd;
+    if ends_branch && graph.forks.get(&from).is_some_and(|fork| fork.is_per_item) {
+        return "no items".to_owned();
+    }
+    let signal = if let Role::Signal(name) = graph.roles[from] { Some(name) } else { None };
+    labels::in_words(&graph.edges[edge].label, signal)
+}
+
+/// Returns the kind, the label and the caption of a node.
 fn describe<'a>(definition: &'a StoredDefinition, graph: &Graph<'_>, node: usize) -> (Kind, &'a str, &'static str) {
     let text = definition.nodes[node].text.as_str();
     match graph.roles[node] {
@@ -158,10 +168,12 @@ fn describe<'a>(definition: &'a StoredDefinition, graph: &Graph<'_>, node: usize
         }
         Role::Child(_) => (Kind::Child, text, "child saga"),
         Role::Signal(_) | Role::Sleep => (Kind::Wait, text, ""),
-        Role::Fork => match graph.forks.get(&node).map(|fork| (fork.is_per_item, fork.is_race)) {
-            Some((true, true)) => (Kind::Gateway, "for each item", "losers are undone"),
-            Some((true, false)) => (Kind::Gateway, "for each item", ""),
-            Some((false, true)) => (Kind::Gateway, "race", "losers are undone"),
+        Role::Fork => match graph.forks.get(&node) {
+            Some(Fork { is_per_item: true, is_race: true, .. }) => {
+                (Kind::Gateway, "for each item", "losers are undone")
+            }
+            Some(Fork { is_per_item: true, .. }) => (Kind::Gateway, "for each item", ""),
+            Some(Fork { is_race: true, .. }) => (Kind::Gateway, "race", "losers are undone"),
             _ => (Kind::Gateway, "in parallel", ""),
         },
         Role::Joined => match graph.forks.values().find(|fork| fork.joined == node && fork.is_race) {

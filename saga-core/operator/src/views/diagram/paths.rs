@@ -24,13 +24,15 @@ pub(super) enum Ending {
     BeganAgain,
 }
 
+type Places = BTreeMap<CallNumber, BTreeSet<usize>>;
+
 /// The facts that hold on every path that explains the journal.
 #[derive(Debug, Default)]
 pub(super) struct Agreement {
     pub(super) nodes: BTreeSet<usize>,
     pub(super) edges: BTreeSet<usize>,
     /// The nodes at which each call may have been made.
-    pub(super) places: BTreeMap<CallNumber, BTreeSet<usize>>,
+    pub(super) places: Places,
     /// Whether a path was found. If not, only the calls whose name occurs once in the graph are placed.
     pub(super) is_traced: bool,
 }
@@ -105,55 +107,85 @@ fn explore(machine: &Machine<'_>, calls: usize) -> Option<Search> {
 
 /// Intersects all paths from the start to the states in `last`.
 fn common(graph: &Graph<'_>, calls: &[Call<'_>], search: &Search, last: &[usize]) -> Agreement {
-    let mut agreement = Agreement { is_traced: true, ..Agreement::default() };
-    // Walk backwards from `last`. A state is live if it lies on one of the paths, so only its calls are placed.
+    let (live, places) = walk_backwards(graph, calls, search, last);
+    let passed = passed_by_state(graph, search, &live);
+    let on_all_paths = intersection(last.iter().filter_map(|state| passed[*state].clone()));
+    let Passed { nodes, edges } = Rc::unwrap_or_clone(on_all_paths.unwrap_or_default());
+    Agreement { nodes, edges, places, is_traced: true }
+}
+
+/// Returns the *live* states, which lie on a path to a state in `last`, and the places of the calls on those paths.
+fn walk_backwards(graph: &Graph<'_>, calls: &[Call<'_>], search: &Search, last: &[usize]) -> (BTreeSet<usize>, Places) {
+    let mut places = Places::new();
     let mut live: BTreeSet<usize> = last.iter().copied().collect();
     let mut pending = last.to_vec();
     while let Some(state) = pending.pop() {
         for (from, event) in &search.sources[state] {
             if let (Some(edge), Some(call)) = (event.edge, event.call) {
-                agreement.places.entry(calls[call].number).or_default().insert(graph.target(edge));
+                places.entry(calls[call].number).or_default().insert(graph.target(edge));
             }
             if live.insert(*from) {
                 pending.push(*from);
             }
         }
     }
-    // For each state, the nodes and edges on all paths to it. A loop without calls needs more than one round.
-    let mut passed: Vec<Option<Passed>> = vec![None; search.sources.len()];
-    passed[0] = Some(Rc::new((BTreeSet::from([0]), BTreeSet::new())));
-    let mut has_changed = true;
-    while std::mem::take(&mut has_changed) {
-        for &state in live.iter().filter(|state| **state != 0) {
-            let arrivals = search.sources[state].iter();
-            let new =
-                intersection(arrivals.filter_map(|(from, event)| Some(after(graph, passed[*from].clone()?, *event))));
-            let size = |passed: &Option<Passed>| passed.as_ref().map(|passed| passed.0.len() + passed.1.len());
-            has_changed |= size(&new) != size(&passed[state]);
-            passed[state] = new;
-        }
-    }
-    let everywhere = intersection(last.iter().filter_map(|state| passed[*state].clone()));
-    (agreement.nodes, agreement.edges) = Rc::unwrap_or_clone(everywhere.unwrap_or_default());
-    agreement
+    (live, places)
 }
 
-/// Nodes and edges. Most transitions add nothing, so states share their sets.
-type Passed = Rc<(BTreeSet<usize>, BTreeSet<usize>)>;
+/// The nodes and edges that a path has passed. Most transitions add nothing, so states share one value in an `Rc`.
+#[derive(Clone, Default)]
+struct Passed {
+    nodes: BTreeSet<usize>,
+    edges: BTreeSet<usize>,
+}
 
-fn after(graph: &Graph<'_>, mut passed: Passed, event: Event) -> Passed {
-    if let Some(edge) = event.edge.filter(|edge| !passed.1.contains(edge)) {
-        let (nodes, edges) = Rc::make_mut(&mut passed);
+impl Passed {
+    fn size(&self) -> usize {
+        self.nodes.len() + self.edges.len()
+    }
+}
+
+/// Returns, for each live state by its ID, the nodes and edges on all paths to it.
+fn passed_by_state(graph: &Graph<'_>, search: &Search, live: &BTreeSet<usize>) -> Vec<Option<Rc<Passed>>> {
+    let mut passed: Vec<Option<Rc<Passed>>> = vec![None; search.sources.len()];
+    passed[0] = Some(Rc::new(Passed { nodes: BTreeSet::from([0]), edges: BTreeSet::new() }));
+    // Repeat until nothing changes. A loop without calls needs more than one round.
+    loop {
+        let mut has_changed = false;
+        for &state in live.iter().filter(|state| **state != 0) {
+            let arrivals = search.sources[state].iter().filter_map(|(from, event)| {
+                let before = passed[*from].clone()?;
+                Some(after(graph, before, *event))
+            });
+            let updated = intersection(arrivals);
+            has_changed |= updated.as_deref().map(Passed::size) != passed[state].as_deref().map(Passed::size);
+            passed[state] = updated;
+        }
+        if !has_changed {
+            return passed;
+        }
+    }
+}
+
+/// Adds the edge that an event follows, and its target.
+fn after(graph: &Graph<'_>, mut passed: Rc<Passed>, event: Event) -> Rc<Passed> {
+    if let Some(edge) = event.edge
+        && !passed.edges.contains(&edge)
+    {
+        let Passed { nodes, edges } = Rc::make_mut(&mut passed);
         nodes.insert(graph.target(edge));
         edges.insert(edge);
     }
     passed
 }
 
-fn intersection(all: impl Iterator<Item = Passed>) -> Option<Passed> {
-    all.reduce(
-        |one, other| if Rc::ptr_eq(&one, &other) { one } else { Rc::new((&one.0 & &other.0, &one.1 & &other.1)) },
-    )
+fn intersection(all: impl Iterator<Item = Rc<Passed>>) -> Option<Rc<Passed>> {
+    all.reduce(|left, right| {
+        if Rc::ptr_eq(&left, &right) {
+            return left;
+        }
+        Rc::new(Passed { nodes: &left.nodes & &right.nodes, edges: &left.edges & &right.edges })
+    })
 }
 
 /// Places each call at all nodes with its name.

@@ -2,7 +2,7 @@
 //!
 //! The *pivot* is a run's first irreversible step. Once it has taken effect, the run can no longer end as refused.
 
-use super::graph::{Graph, Role};
+use super::graph::{Fork, Graph, Role};
 use saga_model::contract::Reversibility;
 use saga_model::definition::{Promise, Shape, StoredDefinition};
 use std::collections::BTreeSet;
@@ -20,8 +20,10 @@ pub(super) fn impossible_edges(definition: &StoredDefinition, graph: &Graph<'_>)
             // A failed undo opens a review instead of returning an error.
             None => matches!(graph.roles[from], Role::Undo(_)),
         };
-        graph.edges[*edge].refused && cannot_fail()
-            || is_after_pivot && graph.roles[graph.target(*edge)] == Role::End(Shape::Refused)
+        if graph.edges[*edge].refused && cannot_fail() {
+            return true;
+        }
+        is_after_pivot && graph.roles[graph.target(*edge)] == Role::End(Shape::Refused)
     };
     graph.next.iter().flatten().copied().filter(is_impossible).collect()
 }
@@ -47,6 +49,7 @@ impl Flow<'_> {
     fn needs_success(&self, edge: usize) -> bool {
         let Graph { edges, next, success_edges, .. } = self.graph;
         if success_edges.is_empty() {
+            // The definitions of earlier releases do not list these edges. Infer them from the call's refusal edge.
             !edges[edge].refused && next[self.graph.source(edge)].iter().any(|other| edges[*other].refused)
         } else {
             success_edges.contains(&edge)
@@ -64,11 +67,17 @@ impl Flow<'_> {
         while let Some(node) = pending.pop() {
             for &edge in self.graph.next.get(node).into_iter().flatten() {
                 let to = self.graph.target(edge);
-                // A join is after the pivot if any of its branches is.
-                if !(self.is_pivot(node) && self.needs_success(edge))
-                    && edges.insert(edge)
-                    && (self.graph.roles[to] != Role::Joined || self.incoming(to).all(|end| edges.contains(&end)))
-                {
+                let passes_pivot = self.is_pivot(node) && self.needs_success(edge);
+                if passes_pivot {
+                    continue;
+                }
+                let is_new = edges.insert(edge);
+                if !is_new {
+                    continue;
+                }
+                // A join is after the pivot if any of its branches is, so continue only once all of them have arrived.
+                let is_join = self.graph.roles[to] == Role::Joined;
+                if !is_join || self.incoming(to).all(|end| edges.contains(&end)) {
                     pending.push(to);
                 }
             }
@@ -78,13 +87,21 @@ impl Flow<'_> {
 
     /// Returns whether an irreversible call can run concurrently with any call of this step.
     fn has_pivot_beside(&self, step: Role<'_>) -> bool {
-        self.graph.forks.iter().filter(|(_, fork)| !fork.is_race).any(|(start, fork)| {
-            let ends = Vec::from_iter(self.incoming(fork.joined).map(|edge| self.graph.source(edge)));
-            let branch = |node: usize| ends.iter().filter(|end| **end < node).count();
-            let inside = || start + 1..fork.joined;
-            inside().filter(|node| self.graph.roles[*node] == step).any(|call| {
-                inside().any(|other| self.is_pivot(other) && (fork.is_per_item || branch(other) != branch(call)))
-            })
-        })
+        self.graph.forks.iter().any(|(start, fork)| !fork.is_race && self.has_pivot_beside_in_fork(step, *start, fork))
+    }
+
+    /// Like `has_pivot_beside`, within the fork that starts at the node `start`.
+    fn has_pivot_beside_in_fork(&self, step: Role<'_>, start: usize, fork: &Fork) -> bool {
+        let branch_ends = Vec::from_iter(self.incoming(fork.joined).map(|edge| self.graph.source(edge)));
+        let branch_of = |node: usize| branch_ends.iter().filter(|end| **end < node).count();
+        let inner_nodes = || start + 1..fork.joined;
+        for call in inner_nodes().filter(|node| self.graph.roles[*node] == step) {
+            // A per-item fork runs its only branch several times at once.
+            let is_concurrent = |other: usize| fork.is_per_item || branch_of(other) != branch_of(call);
+            if inner_nodes().any(|other| self.is_pivot(other) && is_concurrent(other)) {
+                return true;
+            }
+        }
+        false
     }
 }
