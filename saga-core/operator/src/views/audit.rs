@@ -44,8 +44,8 @@ impl Operator {
         let proposal = records.clone().rfind(|recorded| recorded.deed.action == "propose" && is_own(recorded))?;
         let end = records.find(|recorded| {
             recorded.number > proposal.number && recorded.deed.gave_up_proposal_of(&proposal.deed.actor.id)
-        });
-        end.filter(|recorded| !is_own(recorded))
+        })?;
+        if is_own(end) { None } else { Some(end) }
     }
 }
 
@@ -69,6 +69,7 @@ impl AuditVerifier {
     pub fn check(&mut self, entry: &AuditEntry) -> Result<(), String> {
         let number = entry.recorded.number;
         let shard_start = number - number % ShardedStore::AUDIT_NUMBERS;
+        // The first record of a later shard starts a new hash chain.
         if self.is_sharded && shard_start > self.last_number {
             self.shard_hashes.push(std::mem::take(&mut self.last_hash));
             self.last_number = shard_start;

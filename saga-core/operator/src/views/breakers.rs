@@ -60,7 +60,8 @@ impl Operator {
     /// Lists the circuit breakers by name.
     pub async fn breakers(&self) -> Result<Vec<BreakerView>, ClientError> {
         let client = self.client.unrestricted();
-        let (store, now): (&dyn Store, _) = (&*client.store, self.client.now().await?);
+        let store: &dyn Store = &*client.store;
+        let now = self.client.now().await?;
         let mut views = Vec::new();
         for shard in store.shards().into_iter().chain([store]) {
             let Some(registers) = shard.registers() else { continue };
@@ -68,6 +69,7 @@ impl Operator {
                 views.push(BreakerView::of(StoredBreaker::read(registers, &name, now).await?, name, now));
             }
         }
+        // Each shard has its own copy of a breaker. Keep the one that holds back the most calls.
         views.sort_by(|one, other| one.name.cmp(&other.name).then(other.state.cmp(&one.state)));
         views.dedup_by(|later, first| later.name == first.name);
         if self.access().is_limited() {
@@ -86,14 +88,15 @@ impl BreakerView {
             Some(outage) if outage.is_recovering => BreakerState::Recovering,
             Some(_) => BreakerState::Open,
         };
+        let open_window = if maintenance_until.is_some() { maintenance } else { None };
         BreakerView {
             name,
             state,
             since: outage.as_ref().map(|outage| outage.since),
             code: outage.and_then(|outage| outage.trigger?.code),
             maintenance_until,
-            reason: maintenance_until.and(maintenance.as_ref()).and_then(|window| window.reason.clone()),
-            opened_by: maintenance_until.and(maintenance).map(|window| window.by),
+            reason: open_window.as_ref().and_then(|window| window.reason.clone()),
+            opened_by: open_window.map(|window| window.by),
         }
     }
 }

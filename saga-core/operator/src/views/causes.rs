@@ -6,7 +6,7 @@ use saga_model::decide::State;
 use saga_model::exchange::Code;
 use saga_model::journal::{Action, Amount, FailingCall, Phase, Reason, ReviewKind};
 use saga_model::run::Timestamp;
-use saga_store::{ListedState, RunFailures, RunFilter, RunQuery};
+use saga_store::{ListedReview, ListedState, RunFailures, RunFilter, RunQuery};
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -93,23 +93,34 @@ impl FailureCause {
     fn add(&mut self, run: &RunFailures, calls: &[&FailingCall]) {
         self.runs += 1;
         for call in calls {
-            self.phase = self.phase.filter(|phase| *phase == call.phase);
-            self.breaker = self.breaker.take().or_else(|| call.breaker.clone());
-            if call.since < self.since {
-                (self.since, self.message) = (call.since, call.message.clone());
+            if self.phase != Some(call.phase) {
+                self.phase = None;
             }
-        }
-        let is_own = |call| calls.binary_search_by_key(&Some(call), |own| own.call).is_ok();
-        let (own, others): (Vec<_>, Vec<_>) = run.amounts.iter().partition(|(call, _)| is_own(*call));
-        for (_, amount) in if own.is_empty() { others } else { own } {
-            match self.amounts.binary_search_by(|sum| sum.currency.cmp(&amount.currency)) {
-                Ok(index) => self.amounts[index].units = self.amounts[index].units.saturating_add(amount.units),
-                Err(index) => self.amounts.insert(index, amount.clone()),
+            if self.breaker.is_none() {
+                self.breaker.clone_from(&call.breaker);
+            }
+            if call.since < self.since {
+                self.since = call.since;
+                self.message.clone_from(&call.message);
             }
         }
         for action in &run.actions {
             if !self.actions.contains(action) {
                 self.actions.push(*action);
+            }
+        }
+        self.add_amounts(run, calls);
+    }
+
+    /// Adds the amounts of the failing `calls`. If they have none, adds those of the run's other calls.
+    fn add_amounts(&mut self, run: &RunFailures, calls: &[&FailingCall]) {
+        let is_failing = |call| calls.binary_search_by_key(&Some(call), |failing| failing.call).is_ok();
+        let (of_failing, of_others): (Vec<_>, Vec<_>) = run.amounts.iter().partition(|(call, _)| is_failing(*call));
+        let amounts = if of_failing.is_empty() { of_others } else { of_failing };
+        for (_, amount) in amounts {
+            match self.amounts.binary_search_by(|sum| sum.currency.cmp(&amount.currency)) {
+                Ok(index) => self.amounts[index].units = self.amounts[index].units.saturating_add(amount.units),
+                Err(index) => self.amounts.insert(index, amount.clone()),
             }
         }
     }
@@ -151,14 +162,12 @@ impl Operator {
                 let key = (saga.clone(), call.step.clone(), call.code.clone(), call.review.map(Reason::name));
                 groups.entry(key).or_default().push(call);
             }
+            // The open reviews are read once, and only if a run is in review.
             if row.state == State::Review && reviews.is_none() {
                 reviews = Some(self.open_reviews_by_run().await?);
             }
             let open = reviews.as_ref().and_then(|reviews| reviews.get(&row.run));
-            let is_proposed = open
-                .into_iter()
-                .flatten()
-                .any(|listed| listed.proposal.is_some() && !ReviewKind::of(listed.review.review).is_non_blocking());
+            let is_proposed = open.is_some_and(|reviews| reviews.iter().any(is_blocking_with_proposal));
             for (key, calls) in groups {
                 let cause = causes.entry(key).or_insert_with(|| FailureCause::new(saga, calls[0]));
                 cause.add(&run, &calls);
@@ -169,4 +178,8 @@ impl Operator {
         causes.sort_by_key(|cause| Reverse(cause.runs));
         Ok(FailingRuns { causes, retrying })
     }
+}
+
+fn is_blocking_with_proposal(listed: &ListedReview) -> bool {
+    listed.proposal.is_some() && !ReviewKind::of(listed.review.review).is_non_blocking()
 }

@@ -16,12 +16,18 @@ const MAX_CHILDREN: usize = 100;
 
 /// Tells from a summary whether the journal is worth reading. A run that waits for a signal or a time has no step.
 fn may_await_child(state: State, step: Option<&String>) -> bool {
-    state == State::Unwinding || state == State::Waiting && step.is_some()
+    match state {
+        State::Unwinding => true,
+        State::Waiting => step.is_some(),
+        _ => false,
+    }
 }
 
 fn awaited_children(run: &Run) -> impl Iterator<Item = RunId> {
     run.unsettled_steps().filter_map(|(_, step)| {
-        Some(step.child.filter(|child| !child.gone && (child.recalled || step.status == StepStatus::Open))?.run)
+        let child = step.child?;
+        let awaits_result_or_undo = child.recalled || step.status == StepStatus::Open;
+        if awaits_result_or_undo && !child.gone { Some(child.run) } else { None }
     })
 }
 
@@ -30,9 +36,8 @@ impl Operator {
     #[doc(hidden)]
     pub async fn child_errors(&self, runs: &[Status]) -> Result<BTreeMap<RunId, String>, ClientError> {
         let is_parent = |run: &&Status| {
-            run.listed_state() == run.state.into()
-                && run.retrying.is_empty()
-                && may_await_child(run.state, run.step.as_ref())
+            let has_own_problem = run.listed_state() != run.state.into() || !run.retrying.is_empty();
+            !has_own_problem && may_await_child(run.state, run.step.as_ref())
         };
         // Pairs of a listed run and the member of its family that is read next.
         let mut pending = Vec::from_iter(runs.iter().filter(is_parent).map(|run| (run.run, run.run)));
@@ -40,16 +45,12 @@ impl Operator {
         let mut errors = BTreeMap::new();
         // Each round descends one generation. A listed run drops out as soon as an error is found for it.
         for _ in 0..MAX_DEPTH {
-            let mut children: HashMap<RunId, Vec<RunId>> = HashMap::new();
-            for rows in parents.chunks(codec::LOAD_BATCH) {
-                for run in codec::load_many(&*self.client.store, self.encoding(), rows).await?.iter().flatten() {
-                    children.insert(run.id, awaited_children(run).collect());
-                }
-            }
+            let children = self.awaited_children_of(&parents).await?;
             let mut next = Vec::new();
             for family in pending.chunk_by(|left, right| left.0 == right.0) {
+                let (listed, _) = family[0];
                 let members = family.iter().filter_map(|(_, member)| children.get(member)).flatten();
-                next.extend(members.take(MAX_CHILDREN).map(|child| (family[0].0, *child)));
+                next.extend(members.take(MAX_CHILDREN).map(|child| (listed, *child)));
             }
             let rows = self.rows_by_id(next.iter().map(|(_, child)| *child).collect()).await?;
             let rows: HashMap<RunId, RunRow> = rows.into_iter().map(|row| (row.run, row)).collect();
@@ -64,6 +65,17 @@ impl Operator {
             pending = next;
         }
         Ok(errors)
+    }
+
+    /// Reads the journals of these runs, and returns the children that each waits for.
+    async fn awaited_children_of(&self, parents: &[RunRow]) -> Result<HashMap<RunId, Vec<RunId>>, ClientError> {
+        let mut children: HashMap<RunId, Vec<RunId>> = HashMap::new();
+        for rows in parents.chunks(codec::LOAD_BATCH) {
+            for run in codec::load_many(&*self.client.store, self.encoding(), rows).await?.iter().flatten() {
+                children.insert(run.id, awaited_children(run).collect());
+            }
+        }
+        Ok(children)
     }
 
     async fn rows_by_id(&self, runs: Vec<RunId>) -> Result<Vec<RunRow>, ClientError> {

@@ -95,6 +95,15 @@ impl fmt::Display for Relation {
     }
 }
 
+/// The fields of [`RunDetails`] that come from single journal entries.
+#[derive(Default)]
+struct JournalFacts {
+    progress: BTreeMap<CallNumber, StepProgress>,
+    context: Option<String>,
+    trace_id: Option<String>,
+    related: Vec<(Relation, RunId)>,
+}
+
 impl Operator {
     /// Like [`Operator::run`], but adds amounts and links without reading the journal again.
     ///
@@ -125,42 +134,13 @@ impl Operator {
                 Some(PayloadFilter { definition: None, payloads: self.principal.payloads, max_bytes }.text(input));
         }
         let mut amounts = Amounts::default();
-        folded.iter().for_each(|run| amounts.add(run));
-        let step_facts = step_facts(&metadata, run, folded, &page.steps);
-        let mut progress = BTreeMap::new();
-        // Decode each entry by itself, so that a damaged journal still shows its links.
-        let mut context = None;
-        let mut trace_id = None;
-        let mut related = Vec::new();
-        for stored in entries {
-            let Ok(entry) = codec::decode(stored, self.encoding()) else { continue };
-            match entry {
-                Entry::CheckpointSaved(SavedCheckpoint { call, progress: Some(text), .. })
-                    if folded.is_some_and(|run| run.is_partly_done(call)) =>
-                {
-                    progress.insert(call, StepProgress { text, at: stored.at });
-                }
-                Entry::Traced { context } if trace_id.is_none() => trace_id = Some(context.trace_id().to_owned()),
-                Entry::ContextSet(pairs) => {
-                    let payloads = self.principal.payloads;
-                    let filter = PayloadFilter { definition: None, payloads, max_bytes: usize::MAX };
-                    context = Some(filter.text(readable(&pairs)));
-                }
-                Entry::TurnBegan { previous, .. } => related.push((Relation::PreviousTurn, previous)),
-                Entry::BeganAgain { next, .. } => related.push((Relation::NextTurn, next)),
-                Entry::Detached { run, .. } => related.push((Relation::Detached, run)),
-                _ => {}
-            }
-        }
         if let Some(run) = folded {
-            // The store of an operator with limited access has no registers. That operator was allowed to read the run.
-            let store = &*self.client.unrestricted().store;
-            for stored in read_reports(store.shard_of_tenant(&run.tenant).unwrap_or(store), run).await? {
-                // The page of a run that is quarantined for a damaged report must still open.
-                if let Ok(Report { progress: Some((text, at)), .. }) = stored.report() {
-                    progress.insert(stored.attempt.call, StepProgress { text, at });
-                }
-            }
+            amounts.add(run);
+        }
+        let step_facts = step_facts(&metadata, run, folded, &page.steps);
+        let JournalFacts { mut progress, context, trace_id, related } = self.journal_facts(folded, entries);
+        if let Some(run) = folded {
+            self.add_reported_progress(run, &mut progress).await?;
         }
         let shows_input = self.principal.payloads
             && page.blueprint.as_ref().is_some_and(|definition| !definition.redacts)
@@ -182,16 +162,63 @@ impl Operator {
             evidence,
         })
     }
+
+    /// Decodes each entry by itself, so that a damaged journal still shows its links.
+    fn journal_facts(&self, folded: Option<&Run>, entries: &[StoredEntry]) -> JournalFacts {
+        let mut facts = JournalFacts::default();
+        for stored in entries {
+            let Ok(entry) = codec::decode(stored, self.encoding()) else { continue };
+            match entry {
+                Entry::CheckpointSaved(SavedCheckpoint { call, progress: Some(text), .. })
+                    if folded.is_some_and(|run| run.is_partly_done(call)) =>
+                {
+                    facts.progress.insert(call, StepProgress { text, at: stored.at });
+                }
+                Entry::Traced { context } if facts.trace_id.is_none() => {
+                    facts.trace_id = Some(context.trace_id().to_owned());
+                }
+                Entry::ContextSet(pairs) => {
+                    let payloads = self.principal.payloads;
+                    let filter = PayloadFilter { definition: None, payloads, max_bytes: usize::MAX };
+                    facts.context = Some(filter.text(readable(&pairs)));
+                }
+                Entry::TurnBegan { previous, .. } => facts.related.push((Relation::PreviousTurn, previous)),
+                Entry::BeganAgain { next, .. } => facts.related.push((Relation::NextTurn, next)),
+                Entry::Detached { run, .. } => facts.related.push((Relation::Detached, run)),
+                _ => {}
+            }
+        }
+        facts
+    }
+
+    /// Adds the progress that attempts have reported outside the journal. It replaces that of a checkpoint.
+    async fn add_reported_progress(
+        &self,
+        run: &Run,
+        progress: &mut BTreeMap<CallNumber, StepProgress>,
+    ) -> Result<(), ClientError> {
+        // The store of an operator with limited access has no registers. That operator was allowed to read the run.
+        let store = &*self.client.unrestricted().store;
+        for stored in read_reports(store.shard_of_tenant(&run.tenant).unwrap_or(store), run).await? {
+            // The page of a run that is quarantined for a damaged report must still open.
+            if let Ok(Report { progress: Some((text, at)), .. }) = stored.report() {
+                progress.insert(stored.attempt.call, StepProgress { text, at });
+            }
+        }
+        Ok(())
+    }
 }
 
 /// Returns the input with its possibly secret parameters masked, or `None` if that applies to all or to none of them.
 fn partly_redacted_input(run: &Run, metadata: &Values, disclosure: &Disclosure) -> Option<String> {
     // A parent may pass on a value that one of its own steps redacts.
-    let has_unredacted = !metadata.unredacted_parameters.is_empty() && run.parent.is_none() && run.turn <= 1;
+    let is_started_directly = run.parent.is_none() && run.turn <= 1;
+    let has_unredacted = is_started_directly && !metadata.unredacted_parameters.is_empty();
     if !has_unredacted && disclosure.revealed.parameters.is_empty() {
         return None;
     }
-    let input = run.inputs.plain().ok().map(|_| run.inputs.text())?;
+    run.inputs.plain().ok()?;
+    let input = run.inputs.text();
     let mask = format!("\"{MASK}\"");
     let field = |(name, value): (String, &str)| {
         let value = if has_unredacted && metadata.unredacted_parameters.contains(&name) {
@@ -203,7 +230,8 @@ fn partly_redacted_input(run: &Run, metadata: &Values, disclosure: &Disclosure) 
         };
         format!("{}:{value}", serde_json::Value::String(name))
     };
-    Some(format!("{{{}}}", crate::json::fields(&input)?.into_iter().map(field).collect::<Vec<_>>().join(",")))
+    let fields: Vec<String> = crate::json::fields(&input)?.into_iter().map(field).collect();
+    Some(format!("{{{}}}", fields.join(",")))
 }
 
 fn values(page: &RunPage) -> impl Iterator<Item = &String> {

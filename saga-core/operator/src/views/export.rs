@@ -1,6 +1,6 @@
 //! A cursor that reads whole runs, for a replay or an archive. No value is masked.
 
-use crate::Operator;
+use crate::{Operator, OperatorClient};
 use saga_engine::{ClientError, storage::codec};
 use saga_model::decide::State;
 use saga_model::journal::Reason;
@@ -69,26 +69,12 @@ impl Export<'_> {
         let journals = codec::journals(&*client.store, &rows).await?;
         let mut runs = Vec::new();
         for (row, journal) in rows.into_iter().zip(journals) {
-            if (journal.len() as u64) < row.length && client.store.run(row.run).await?.is_none() {
+            let is_incomplete = (journal.len() as u64) < row.length;
+            if is_incomplete && client.store.run(row.run).await?.is_none() {
                 continue;
             }
-            let all = ReviewFilter { settled: true, run: Some(row.run), ..ReviewFilter::default() };
-            let mut reviews = Vec::new();
-            let page_at = |skip: usize| Page { skip: skip as u64, limit: LONGEST_BATCH };
-            while reviews.len() % LONGEST_BATCH as usize == 0
-                && let page = client.store.questions(all.clone(), page_at(reviews.len())).await?
-                && !page.is_empty()
-            {
-                reviews.extend(page.into_iter().map(|row| row.review));
-            }
-            let mut unread: Vec<InboxItem> = Vec::new();
-            while let after = unread.last().map_or(0, |last| last.number)
-                && after < row.inbox_last
-                && let page = client.store.inbox(row.run, after, LONGEST_BATCH).await?
-                && !page.is_empty()
-            {
-                unread.extend(page);
-            }
+            let reviews = all_reviews(client, row.run).await?;
+            let unread = unread_items(client, &row).await?;
             let is_first = self.described.insert(row.definition.clone());
             let description = if is_first { client.description(&row.definition).await? } else { None };
             runs.push(ExportedRun::new(row, journal, reviews, unread, description));
@@ -104,10 +90,11 @@ impl Export<'_> {
         }
         let mut found = Some(false);
         for mut entry in run.journal.iter().filter_map(|stored| codec::decode(stored, self.operator.encoding()).ok()) {
-            match entry.payload_mut().filter(|payload| payload.coded().is_some()).map(|payload| payload.plain()) {
-                Some(Ok(text)) if run.is_blob_in(text) => return Some(true),
-                Some(Err(_)) => found = None,
-                _ => {}
+            let Some(payload) = entry.payload_mut().filter(|payload| payload.coded().is_some()) else { continue };
+            match payload.plain() {
+                Ok(text) if run.is_blob_in(text) => return Some(true),
+                Ok(_) => {}
+                Err(_) => found = None,
             }
         }
         found
@@ -139,4 +126,33 @@ impl Export<'_> {
     pub fn describe_again(&mut self) {
         self.described.clear();
     }
+}
+
+/// Returns the open and the settled reviews of a run.
+async fn all_reviews(client: &OperatorClient, run: RunId) -> Result<Vec<ReviewRow>, ClientError> {
+    let filter = ReviewFilter { settled: true, run: Some(run), ..ReviewFilter::default() };
+    let mut reviews: Vec<ReviewRow> = Vec::new();
+    // A page that is not full is the last one.
+    while reviews.len().is_multiple_of(LONGEST_BATCH as usize) {
+        let page = Page { skip: reviews.len() as u64, limit: LONGEST_BATCH };
+        let rows = client.store.questions(filter.clone(), page).await?;
+        if rows.is_empty() {
+            break;
+        }
+        reviews.extend(rows.into_iter().map(|row| row.review));
+    }
+    Ok(reviews)
+}
+
+/// Returns the items in a run's inbox.
+async fn unread_items(client: &OperatorClient, row: &RunRow) -> Result<Vec<InboxItem>, ClientError> {
+    let mut unread: Vec<InboxItem> = Vec::new();
+    let mut after = 0;
+    while after < row.inbox_last {
+        let page = client.store.inbox(row.run, after, LONGEST_BATCH).await?;
+        let Some(last) = page.last() else { break };
+        after = last.number;
+        unread.extend(page);
+    }
+    Ok(unread)
 }

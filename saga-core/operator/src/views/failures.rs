@@ -26,15 +26,16 @@ impl Operator {
                 Err(ClientError::Refused(_)) => continue,
                 entries => entries?,
             };
-            if entries.iter().any(is_failure) {
-                let of_run = AuditFilter { run: Some(run), ..AuditFilter::default() };
-                let mut all = self.client.scan_accepted(of_run, 0, usize::MAX).await?;
-                mark_failed(&mut all, &entries, self.encoding());
-                for failed in all.into_iter().filter(|record| record.refused.is_some()) {
-                    records
-                        .iter_mut()
-                        .filter(|shown| shown.number == failed.number)
-                        .for_each(|shown| *shown = failed.clone());
+            if !entries.iter().any(is_failure) {
+                continue;
+            }
+            // `records` may be only one page of the log, so match the failures against all records of the run.
+            let of_run = AuditFilter { run: Some(run), ..AuditFilter::default() };
+            let mut all = self.client.scan_accepted(of_run, 0, usize::MAX).await?;
+            mark_failed(&mut all, &entries, self.encoding());
+            for failed in all.into_iter().filter(|record| record.refused.is_some()) {
+                for shown in records.iter_mut().filter(|shown| shown.number == failed.number) {
+                    shown.clone_from(&failed);
                 }
             }
         }
@@ -74,9 +75,14 @@ fn is_signal(Recorded { deed, .. }: &Recorded, signal: &str, by: &str) -> bool {
 }
 
 fn is_decision(Recorded { deed, .. }: &Recorded, review: u32, by: &str) -> bool {
-    deed.review == Some(review)
-        && match deed.action.as_str() {
-            "approve" => by.ends_with(&joint_name("", &deed.actor.id)),
-            action => by == deed.actor.id && (action == "answer" || Action::named(action).is_some()),
-        }
+    if deed.review != Some(review) {
+        return false;
+    }
+    let action = deed.action.as_str();
+    if action == "approve" {
+        // The journal names both people of an approved proposal, as in `ann and bob`.
+        return by.ends_with(&joint_name("", &deed.actor.id));
+    }
+    let is_answer_or_decision = action == "answer" || Action::named(action).is_some();
+    is_answer_or_decision && by == deed.actor.id
 }

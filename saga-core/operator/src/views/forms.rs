@@ -93,6 +93,7 @@ impl Operator {
         let Some(field) = values.signal_notes.get(&signal).and_then(|notes| notes.matching.as_ref()) else {
             return Ok(Some(form));
         };
+        // The wait accepts only a signal whose `field` has a certain value, so the form supplies that value.
         let chosen = match self.engine().inspect(run).await?.calls.get(call.0 as usize) {
             Some(CallState::Wait(wait)) if let WaitKind::Signal { name, .. } = &wait.kind => WaitName(name)
                 .matching(&signal)

@@ -87,8 +87,10 @@ const NOT_SHOWN: &str = "[not shown]";
 impl PayloadFilter<'_> {
     /// Hides or truncates the text of a payload.
     pub(crate) fn text(&self, text: String) -> String {
+        if !self.payloads {
+            return NOT_SHOWN.to_owned();
+        }
         match text.char_indices().find(|(index, character)| index + character.len_utf8() > self.max_bytes) {
-            _ if !self.payloads => NOT_SHOWN.to_owned(),
             Some((end, _)) => format!("{}\u{2026} ({} bytes)", &text[..end], text.len()),
             None => text,
         }
@@ -104,9 +106,9 @@ impl PayloadFilter<'_> {
             }
             Entry::TurnBegan { .. } => return None,
             other => {
-                let whole = self.definition.is_some_and(|known| !known.redacts);
+                let redacts_nothing = self.definition.is_some_and(|known| !known.redacts);
                 let payload: &Payload = other.payload_mut()?;
-                if whole { readable(payload) } else { MASK.to_owned() }
+                if redacts_nothing { readable(payload) } else { MASK.to_owned() }
             }
         };
         Some(self.text(text))
@@ -149,6 +151,7 @@ pub(crate) fn attempts(page: &[StoredEntry], encoding: &Encoding) -> BTreeMap<Ca
     let mut worker = None;
     for stored in page {
         let Ok(entry) = codec::decode(stored, encoding) else { continue };
+        // An entry that names no worker belongs to the last one named.
         worker = entry.worker().map(str::to_owned).or(worker);
         let Some(call) = entry.call() else { continue };
         let attempts = all.entry(call).or_default();
@@ -165,7 +168,9 @@ pub(crate) fn attempts(page: &[StoredEntry], encoding: &Encoding) -> BTreeMap<Ca
         };
         let mut finish = |outcome: &str, failure: Option<FailureReport>, again: Option<Timestamp>| {
             if let Some(last) = attempts.last_mut().filter(|last| last.ended.is_none()) {
-                (last.ended, last.failure, last.again) = (Some(at), failure, again);
+                last.ended = Some(at);
+                last.failure = failure;
+                last.again = again;
                 outcome.clone_into(&mut last.outcome);
             }
         };

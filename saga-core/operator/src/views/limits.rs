@@ -54,11 +54,14 @@ impl Operator {
             None => Vec::new(),
         };
         for LimitSetting { limit, key, size, by, at } in settings.into_iter().map(|stored| stored.value) {
-            if key.is_none() || !self.access().is_limited() {
-                let new = LimitView::new(&limit, key.clone(), key.is_some(), size);
-                let view = views.entry((limit, key)).or_insert(new);
-                (view.size, view.changed_by, view.changed_at) = (size, Some(by), Some(at));
+            if key.is_some() && self.access().is_limited() {
+                continue;
             }
+            let undeclared = LimitView::new(&limit, key.clone(), key.is_some(), size);
+            let view = views.entry((limit, key)).or_insert(undeclared);
+            view.size = size;
+            view.changed_by = Some(by);
+            view.changed_at = Some(at);
         }
         Ok(views.into_values().collect())
     }

@@ -79,11 +79,13 @@ impl Operator {
     pub(crate) async fn open_reviews_by_run(&self) -> Result<BTreeMap<RunId, Vec<ListedReview>>, ClientError> {
         let mut query = ReviewQuery::from(ReviewFilter::default());
         let mut found = BTreeMap::<_, Vec<_>>::new();
-        while let rows = self.client.store.query_reviews(query.clone(), Page::first(LONGEST_BATCH)).await?
-            && let Some(last) = rows.last()
-        {
+        loop {
+            let rows = self.client.store.query_reviews(query.clone(), Page::first(LONGEST_BATCH)).await?;
+            let Some(last) = rows.last() else { break };
             query.after = Some(last.review.sort_key());
-            rows.into_iter().for_each(|row| found.entry(row.review.run).or_default().push(row));
+            for row in rows {
+                found.entry(row.review.run).or_default().push(row);
+            }
         }
         Ok(found)
     }
@@ -147,10 +149,9 @@ impl Operator {
         let is_of_another =
             |row: &ListedReview| row.proposal.as_ref().is_some_and(|proposal| !self.is_self(&proposal.by));
         let mut found: Vec<ListedReview> = Vec::new();
-        while found.len() < limit as usize
-            && let rows = find_reviews(&*self.client.store, query.clone(), Page::first(LONGEST_BATCH)).await?
-            && let Some(last) = rows.last()
-        {
+        while found.len() < limit as usize {
+            let rows = find_reviews(&*self.client.store, query.clone(), Page::first(LONGEST_BATCH)).await?;
+            let Some(last) = rows.last() else { break };
             query.after = Some(last.review.sort_key());
             found.extend(rows.into_iter().filter(is_of_another));
         }

@@ -4,9 +4,11 @@ use super::history::{PREVIEW_BYTES, PayloadFilter};
 use crate::Operator;
 use saga_engine::ClientError;
 use saga_engine::client::step_view::MASK;
+use saga_model::definition::StoredDefinition;
 use saga_model::run::RunId;
-use saga_store::UndeliveredRow;
+use saga_store::{DescriptionRow, RunRow, UndeliveredRow};
 use serde::Serialize;
+use std::sync::Arc;
 
 /// An undelivered message with its run and its body. See [`Operator::message_details`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -39,24 +41,36 @@ impl Operator {
             let content = contents.iter().find(|content| content.message == row.message);
             let run = content.and_then(|content| content.run);
             let stored = runs.iter().find(|stored| Some(stored.run) == run);
-            let mut possible =
-                definitions.iter().filter(|(known, _)| stored.is_none_or(|run| run.definition == known.definition));
             let body = match content {
-                _ if (stored.is_some() && possible.clone().next().is_none())
-                    || possible.any(|(_, known)| known.as_ref().is_none_or(|known| known.redacts)) =>
-                {
-                    MASK.to_owned()
-                }
+                _ if may_hold_secret(stored, &definitions) => MASK.to_owned(),
                 Some(content) if (content.body.len() as u64) < row.size => {
                     format!("{}\u{2026} ({} bytes)", as_text(&content.body), row.size)
                 }
-                content => content.map(|content| as_text(&content.body)).unwrap_or_default(),
+                Some(content) => as_text(&content.body),
+                None => String::new(),
             };
             let (tenant, run_key) = stored.map(|run| (run.tenant.clone(), run.key.clone())).unzip();
             MessageDetails { row, run, tenant, run_key, body: filter.text(body) }
         };
         Ok(rows.into_iter().map(details).collect())
     }
+}
+
+/// Returns whether a message of this run must be masked. If the run is unknown, any saga may have published it.
+fn may_hold_secret(run: Option<&RunRow>, definitions: &[(DescriptionRow, Option<Arc<StoredDefinition>>)]) -> bool {
+    let mut is_registered = false;
+    for (row, definition) in definitions {
+        if run.is_some_and(|run| run.definition != row.definition) {
+            continue;
+        }
+        // A definition that cannot be read may redact something.
+        if definition.as_ref().is_none_or(|definition| definition.redacts) {
+            return true;
+        }
+        is_registered = true;
+    }
+    // So may a definition that no worker has registered.
+    run.is_some() && !is_registered
 }
 
 fn as_text(bytes: &[u8]) -> String {

@@ -40,7 +40,7 @@ pub fn call_name(step: &str, call: impl std::fmt::Display) -> String {
     format!("{step}#{call}")
 }
 
-/// Splits a generated key into the starting run, its call and the started saga.
+/// Splits a generated key, such as `<run ID>:3:shipment`, into the starting run, its call and the started saga.
 fn origin(key: &str) -> Option<(RunId, &str, &str)> {
     let (parent, rest) = key.split_once(':')?;
     let (call, saga) = rest.split_once(':')?;
@@ -95,6 +95,7 @@ impl Operator {
 
     /// Looks up a run by its key, by `tenant/key`, or by its name.
     pub(super) async fn find_by_name(&self, tenant: &str, mut name: &str) -> Result<Option<RunRow>, ClientError> {
+        // Strip children from the name until the rest is a key: `order-7/shipment#3` becomes `order-7`.
         let mut path = Vec::new();
         let mut found = self.find_by_key(tenant, name).await?;
         while found.is_none()
@@ -105,6 +106,7 @@ impl Operator {
             name = parent;
             found = self.find_by_key(tenant, name).await?;
         }
+        // Then descend again, by the generated key of each stripped child.
         while let (Some(parent), Some((saga, call))) = (&found, path.pop()) {
             found = self.client.store.find(&parent.tenant, &format!("{}:{call}:{saga}", parent.run)).await?;
         }
@@ -118,9 +120,8 @@ impl Operator {
         for _ in 0..MAX_ANCESTORS {
             let Some((parent, _)) = split_name(key) else { break };
             key = parent;
-            for root in
-                self.client.store.list(RunFilter { key: Some(key.to_owned()), ..RunFilter::default() }, page).await?
-            {
+            let filter = RunFilter { key: Some(key.to_owned()), ..RunFilter::default() };
+            for root in self.client.store.list(filter, page).await? {
                 found.extend(self.find_by_name(&root.tenant, name).await?);
             }
         }

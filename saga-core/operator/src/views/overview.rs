@@ -47,10 +47,10 @@ impl Operator {
         let store = &*self.client.store;
         let query = bounded(RunQuery::default());
         let stored = self.count_runs(query.clone()).await?;
-        let health = match stored.iter().any(|(_, count)| *count > MAX_SHOWN_COUNT) {
-            true => crate::health::assemble(store, &stored).await?,
-            false => store.health().await?,
-        };
+        // The store's own `health` would count all ended runs.
+        let exceeds_bound = stored.iter().any(|(_, count)| *count > MAX_SHOWN_COUNT);
+        let health =
+            if exceeds_bound { crate::health::assemble(store, &stored).await? } else { store.health().await? };
         Ok((self.overview_with(health).await?, self.list_counts(query, stored).await?))
     }
 
@@ -78,19 +78,21 @@ impl Operator {
 
     /// Like [`Operator::count`], with conditions on labels.
     pub async fn count_runs(&self, query: RunQuery) -> Result<Vec<(State, u64)>, ClientError> {
-        Ok(match query.is_about_failures() {
-            true => self.client.failures.count_runs(&*self.client.store, query).await?,
-            false => self.client.store.count_runs(query).await?,
-        })
+        if query.is_about_failures() {
+            return Ok(self.client.failures.count_runs(&*self.client.store, query).await?);
+        }
+        Ok(self.client.store.count_runs(query).await?)
     }
 
     /// Counts those of the matching runs that are [retrying](ListedState::Retrying), by their stored state.
     pub async fn count_retrying(&self, query: RunQuery) -> Result<Vec<(State, u64)>, ClientError> {
         let mut retrying = query.clone().in_states([ListedState::Retrying]);
         let RunQuery { filter, listed, .. } = &query;
+        let lists_all_retrying = listed.is_empty() || listed.contains(&ListedState::Retrying);
         retrying.filter.states.retain(|state| {
-            (filter.states.is_empty() || filter.states.contains(state))
-                && (listed.is_empty() || listed.contains(&ListedState::Retrying) || listed.contains(&(*state).into()))
+            let matches_filter = filter.states.is_empty() || filter.states.contains(state);
+            let is_listed = lists_all_retrying || listed.contains(&(*state).into());
+            matches_filter && is_listed
         });
         if retrying.filter.states.is_empty() { Ok(Vec::new()) } else { self.count_runs(retrying).await }
     }
@@ -117,20 +119,22 @@ impl Operator {
             stored.iter().map(|(state, count)| ((*state).into(), *count)).collect();
         let open: Vec<State> = stored.iter().map(|(state, _)| *state).filter(|state| !state.is_terminal()).collect();
         for held in [ListedState::Paused, ListedState::Quarantined] {
+            let is_listed = query.listed.is_empty() || query.listed.contains(&held);
             // A paused or quarantined run has no failing call, so it matches no code.
-            if open.is_empty() || query.code.is_some() || !query.listed.is_empty() && !query.listed.contains(&held) {
+            let can_match = !open.is_empty() && query.code.is_none();
+            if !is_listed || !can_match {
                 continue;
             }
             let mut of_held = query.clone();
-            (of_held.listed, of_held.filter.states) = (vec![held], open.clone());
+            of_held.listed = vec![held];
+            of_held.filter.states.clone_from(&open);
             for (state, count) in self.count_runs(of_held).await? {
                 counts.entry(state.into()).and_modify(|rest| *rest = rest.saturating_sub(count));
                 *counts.entry(held).or_default() += count;
             }
         }
-        Ok(ListedState::all()
-            .filter_map(|state| Some((state, *counts.get(&state).filter(|count| **count > 0)?)))
-            .collect())
+        counts.retain(|_, count| *count > 0);
+        Ok(ListedState::all().filter_map(|state| Some((state, *counts.get(&state)?))).collect())
     }
 
     /// Counts the runs that match the filter.

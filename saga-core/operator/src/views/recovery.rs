@@ -100,9 +100,9 @@ impl RecoveryView {
         self.open_runs = sum(store.count_runs(open.clone()).await?);
         self.waiting_runs = sum(store.count_runs(open.in_states([ListedState::from(State::Waiting)])).await?);
         let mut query = ReviewQuery::default();
-        while let rows = find_reviews(store, query.clone(), Page::first(LONGEST_BATCH)).await?
-            && let Some(last) = rows.last()
-        {
+        loop {
+            let rows = find_reviews(store, query.clone(), Page::first(LONGEST_BATCH)).await?;
+            let Some(last) = rows.last() else { break };
             query.after = Some(last.review.sort_key());
             for concern in rows.iter().filter_map(|row| Concern::of(&row.review.last)) {
                 *self.reviews.entry(concern.code().name().to_owned()).or_default() += 1;
@@ -170,25 +170,22 @@ impl Operator {
             let Some(Recovery { lost, by, reason, finished, trusted_sagas, .. }) = recovery::of(&*store).await? else {
                 continue;
             };
-            let since = lost.since;
-            let until = lost.until;
-            let reason = Some(reason);
-            let reviews = BTreeMap::new();
             let mut view = RecoveryView {
                 shard,
-                since,
-                until,
+                since: lost.since,
+                until: lost.until,
                 by,
-                reason,
+                reason: Some(reason),
                 finished,
                 open_runs: 0,
                 waiting_runs: 0,
-                reviews,
+                reviews: BTreeMap::new(),
                 trusted_sagas,
                 skippable_times: Vec::new(),
             };
             if self.access().is_limited() {
-                (view.shard, view.reason) = (None, None);
+                view.shard = None;
+                view.reason = None;
                 view.trusted_sagas.clear();
             }
             let store = self.visible_part(store);
@@ -197,12 +194,9 @@ impl Operator {
             if finished.is_none() {
                 for row in crate::rules::recovery::schedules(&*store).await? {
                     let plan = serde_json::from_str::<saga_model::schedule::plan::Plan>(&row.plan).ok();
-                    let times = plan.and_then(|plan| plan.skippable_times(lost));
-                    view.skippable_times.extend(times.map(|(first, last)| SkippableTimes {
-                        schedule: row.name,
-                        first,
-                        last,
-                    }));
+                    if let Some((first, last)) = plan.and_then(|plan| plan.skippable_times(lost)) {
+                        view.skippable_times.push(SkippableTimes { schedule: row.name, first, last });
+                    }
                 }
             }
             views.push(view);
@@ -225,8 +219,11 @@ impl Operator {
     /// Describes each change of server that neither a recovery nor an operator has dealt with. A principal with limited
     /// access sees none.
     pub async fn server_changes(&self) -> Result<Vec<String>, ClientError> {
+        if self.access().is_limited() {
+            return Ok(Vec::new());
+        }
         let mut changes = Vec::new();
-        for (shard, store) in if self.access().is_limited() { Vec::new() } else { self.whole_stores() } {
+        for (shard, store) in self.whole_stores() {
             if let Some(registers) = registers::of(&*store).await?
                 && let Some(known) = known_server::read(registers).await?
                 && let KnownServer { identity, change: Some(change) } = known.refreshed(&*store).await?

@@ -3,6 +3,7 @@
 use super::history::{PayloadFilter, readable};
 use crate::client::if_readable;
 use crate::role::decision_operation;
+use crate::rules::family::Member;
 use crate::{Answer, CarriedOut, Operator, Right, is_sensitive};
 use saga_engine::authoring::FailureReport;
 use saga_engine::{ClientError, client::step_view::MASK, storage::codec};
@@ -135,8 +136,9 @@ pub(crate) fn open_proposal(row: &ListedReview) -> Option<&Proposal> {
 
 /// Returns whether an approver is shown the value that a proposal gives for this step or signal.
 pub(crate) fn shows_proposed_output(definition: Option<&StoredDefinition>, step: Option<&str>) -> bool {
+    let (Some(definition), Some(step)) = (definition, step) else { return false };
     // A name that matches no step is a signal. A signal's value is never masked, because the approver must read it.
-    step.zip(definition).is_some_and(|(step, known)| known.step(step).is_none_or(|promise| promise.shows("output")))
+    definition.step(step).is_none_or(|promise| promise.shows("output"))
 }
 
 /// An effect that undoing a run would affect. See [`Operator::effect_tree`].
@@ -153,6 +155,17 @@ pub struct PlannedEffect {
     pub amount: Option<Amount>,
 }
 
+/// Returns the effects of one run. For a descendant, `under` is the call of the top run that leads to it.
+fn effects_of(member: &Member, under: Option<CallNumber>) -> Vec<PlannedEffect> {
+    let effect = |planned: Planned| PlannedEffect {
+        under: under.unwrap_or(planned.call),
+        is_in_child: under.is_some(),
+        amount: member.run.amount(planned.call).cloned(),
+        planned,
+    };
+    member.plan().into_iter().map(effect).collect()
+}
+
 impl Operator {
     /// Like [`Operator::preview`], but with the amounts, and with all effects of the run's descendants.
     ///
@@ -160,19 +173,14 @@ impl Operator {
     /// Fails like [`Operator::preview`].
     pub async fn effect_tree(&self, run: RunId) -> Result<Vec<PlannedEffect>, ClientError> {
         let top = self.client.member(run).await?;
-        let own = top.plan();
+        let plan = top.plan();
         let descendants =
-            self.client.descendants(&top.run, |call| own.iter().any(|planned| planned.call == call)).await?;
-        let below = descendants.members.iter().map(|(call, member)| (Some(*call), member));
-        let effects = std::iter::once((None, &top)).chain(below).flat_map(|(under, member)| {
-            member.plan().into_iter().map(move |planned| PlannedEffect {
-                under: under.unwrap_or(planned.call),
-                is_in_child: under.is_some(),
-                amount: member.run.amount(planned.call).cloned(),
-                planned,
-            })
-        });
-        Ok(effects.collect())
+            self.client.descendants(&top.run, |call| plan.iter().any(|planned| planned.call == call)).await?;
+        let mut effects = effects_of(&top, None);
+        for (call, member) in &descendants.members {
+            effects.extend(effects_of(member, Some(*call)));
+        }
+        Ok(effects)
     }
 
     /// Returns what undoing the whole run would do to each effect, in order. An effect that a child would keep is
@@ -215,6 +223,7 @@ impl Operator {
                 _ => {}
             }
         }
+        // The journal has no entry about the decision, so consult the review's row.
         let settled = self.client.review(run, review).await?.and_then(|row| row.review.settled);
         let action = match settled.as_ref().map(|(decision, ..)| decision.as_str()) {
             Some(name) if name == Settlement::Corrected.name() => Some(Action::MarkUndone),
@@ -251,15 +260,19 @@ impl Operator {
             }
             (None, None) => None,
         };
-        let forbidden = |action| {
+        let role_refusal = |action| {
             self.role().require(Right::of(action), decision_operation(action)).err().map(|refusal| refusal.to_string())
         };
-        let foreign = self.require_owner("act on a review", &review.owner).err().map(|refusal| refusal.to_string());
+        let owner_refusal =
+            self.require_owner("act on a review", &review.owner).err().map(|refusal| refusal.to_string());
         let offer = |action: &Action| Offer {
             action: *action,
             sensitive: is_sensitive(*action),
             two_people: need_two.contains(action),
-            refused: decided.as_ref().map(Answer::to_string).or_else(|| forbidden(*action)).or(foreign.clone()),
+            refused: match &decided {
+                Some(answer) => Some(answer.to_string()),
+                None => role_refusal(*action).or(owner_refusal.clone()),
+            },
         };
         let offers = if review.settled.is_some() { Vec::new() } else { review.actions.iter().map(offer).collect() };
         ReviewView {

@@ -130,20 +130,12 @@ impl Operator {
         let disclosure = self.disclosure(run, definition.as_deref()).await?;
         let result = |payload| filter.text(disclosure.text(disclosure.revealed.result, payload));
         let state = |payload| filter.text(disclosure.text(disclosure.revealed.published_state, payload));
-        let reviews = ReviewFilter { settled: true, run: Some(run), ..ReviewFilter::default() };
-        let of_run = AuditFilter { run: Some(run), ..AuditFilter::default() };
-        let first_page = store.audit(of_run.clone(), 0, limits::LONGEST_BATCH).await?;
-        let mut records: Vec<Recorded> = first_page.into_iter().map(|entry| entry.recorded).collect();
-        if let Some(last) = records.get(limits::LONGEST_BATCH as usize - 1).map(|recorded| recorded.number) {
-            records.extend(self.client.scan_accepted(of_run, last, usize::MAX).await?);
-        }
+        let mut records = self.audit_records_of(run).await?;
         super::failures::mark_failed(&mut records, &entries, encoding);
-        let mut reviews = self.reviews(reviews, Page::first(limits::LONGEST_BATCH)).await?;
-        for review in &mut reviews {
-            self.disable_unsafe_retry(review).await?;
-        }
+        let reviews = self.reviews_of_page(run).await?;
         let mut moments = history(&entries, encoding, filter);
-        // A rewind entry has no payload, and the history masks a revealed state.
+        // `RunPage::published_state` reads the payload of this entry. That payload is missing if the entry is a
+        // rewind, and the history masks it even if the saga reveals its state. So set it from the run.
         if let Some(last) = moments.iter_mut().rfind(|entry| sets_state(entry))
             && let Some(run) = &folded
         {
@@ -169,6 +161,28 @@ impl Operator {
             blueprint: definition,
         };
         Ok((page, folded, entries))
+    }
+
+    /// Returns the first page of a run's audit records, and all accepted records after it.
+    async fn audit_records_of(&self, run: RunId) -> Result<Vec<Recorded>, ClientError> {
+        let filter = AuditFilter { run: Some(run), ..AuditFilter::default() };
+        let first_page = self.client.store.audit(filter.clone(), 0, limits::LONGEST_BATCH).await?;
+        let mut records: Vec<Recorded> = first_page.into_iter().map(|entry| entry.recorded).collect();
+        let end_of_full_page = records.get(limits::LONGEST_BATCH as usize - 1).map(|recorded| recorded.number);
+        if let Some(after) = end_of_full_page {
+            records.extend(self.client.scan_accepted(filter, after, usize::MAX).await?);
+        }
+        Ok(records)
+    }
+
+    /// Returns the open and the settled reviews of a run, with unsafe retries marked as refused.
+    async fn reviews_of_page(&self, run: RunId) -> Result<Vec<ReviewView>, ClientError> {
+        let filter = ReviewFilter { settled: true, run: Some(run), ..ReviewFilter::default() };
+        let mut reviews = self.reviews(filter, Page::first(limits::LONGEST_BATCH)).await?;
+        for review in &mut reviews {
+            self.disable_unsafe_retry(review).await?;
+        }
+        Ok(reviews)
     }
 
     /// Returns the latest entry of `page` in which a worker rejected a decision about this review.

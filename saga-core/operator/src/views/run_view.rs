@@ -92,6 +92,7 @@ impl Operator {
             }
         }
         let mut diagram = Diagram::of_run(&definition, &success_edges, run, entries, &children);
+        // Do not link to a child that was purged, or that the principal may not see.
         for mark in diagram.nodes.iter_mut().map(|node| &mut node.mark) {
             if let Some(child) = mark.child
                 && self.client.store.run(child).await?.is_none()
@@ -106,14 +107,14 @@ impl Operator {
         let mut all = rows(run, entries, self.encoding(), now);
         let mut expanded = Vec::new();
         while expanded.len() < MAX_DESCENDANTS {
-            // Open children come first, because they explain where the run is.
-            let children = all.iter().enumerate().filter_map(|(index, row)| Some((index, row, row.child?)));
-            let next = children.filter(|(_, _, child)| !expanded.contains(child));
-            let Some((index, row, child)) = next.min_by_key(|(_, row, _)| (!row.is_open(), row.depth)) else { break };
-            let depth = row.depth + 1;
+            let Some((index, child)) = next_to_expand(&all, &expanded) else { break };
+            let depth = all[index].depth + 1;
             expanded.push(child);
             match self.rows_of_child(child, now).await? {
-                Some(rows) => drop(all.splice(index + 1..index + 1, rows.into_iter().map(|row| Row { depth, ..row }))),
+                Some(rows) => {
+                    let below_child = index + 1;
+                    all.splice(below_child..below_child, rows.into_iter().map(|row| Row { depth, ..row }));
+                }
                 None => all[index].child = None,
             }
         }
@@ -132,4 +133,12 @@ impl Operator {
         let run = codec::fold(None, child, &entries, self.encoding()).ok().flatten();
         Ok(Some(run.map(|run| rows(&run, &entries, self.encoding(), now)).unwrap_or_default()))
     }
+}
+
+/// Returns the next child whose rows the timeline should add, with the index of its own row.
+fn next_to_expand(timeline: &[Row], expanded: &[RunId]) -> Option<(usize, RunId)> {
+    let children = timeline.iter().enumerate().filter_map(|(index, row)| Some((index, row.child?)));
+    let unexpanded = children.filter(|(_, child)| !expanded.contains(child));
+    // Open children come first, because they explain where the run is.
+    unexpanded.min_by_key(|(index, _)| (!timeline[*index].is_open(), timeline[*index].depth))
 }

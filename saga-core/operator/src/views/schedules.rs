@@ -41,8 +41,11 @@ impl Operator {
             for status in page {
                 after.clone_from(&status.name);
                 let view = self.schedule_view(status).await?;
-                let held_up = view.held_up.as_ref().filter(|held_up| held_up.needs_attention).map(|_| view.to_string());
-                stuck.extend(held_up.or(view.status.problem).map(|problem| format!("schedule `{after}`: {problem}")));
+                let needs_attention = view.held_up.as_ref().is_some_and(|held_up| held_up.needs_attention);
+                let problem = if needs_attention { Some(view.to_string()) } else { view.status.problem };
+                if let Some(problem) = problem {
+                    stuck.push(format!("schedule `{after}`: {problem}"));
+                }
             }
             if is_last || stuck.len() >= MAX_WARNINGS {
                 stuck.truncate(MAX_WARNINGS);

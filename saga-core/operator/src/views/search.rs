@@ -40,40 +40,53 @@ impl Operator {
                 found.extend(store.run(run).await?);
             }
             found.extend(self.children_named(text, Page::first(MAX_RESULTS)).await?);
-            // A condition such as `customer=C-17`, or the value of any label.
-            let labels: BTreeSet<String> =
-                self.all_values().await?.into_iter().flat_map(|(_, values)| values.labels).collect();
-            let values = labels.iter().map(|label| (label.as_str(), text)).chain(text.split_once('='));
-            let conditions = values.filter_map(|(label, value)| LabelFilter::in_common_cases(label, value));
-            let comparison: Option<LabelFilter> = if text.contains(['<', '>']) { text.parse().ok() } else { None };
-            for condition in conditions.chain(comparison) {
-                let mut query = RunQuery::default();
-                query.labels.push(condition);
-                found.extend(store.query_runs(query, Page::first(MAX_RESULTS)).await?);
-            }
+            found.extend(self.runs_with_label(text).await?);
             // The remaining searches scan rows, so limit them to the recent runs, and to older open runs if few are
             // open.
             let beyond_limit = store.list(RunFilter::default(), Page { skip: SCAN_LIMIT, limit: 1 }).await?;
             since = beyond_limit.last().map(|row| row.created);
-            let mut parts = vec![RunFilter { created_from: since, ..RunFilter::default() }];
+            let mut ranges = vec![RunFilter { created_from: since, ..RunFilter::default() }];
             if since.is_some() {
                 let open = RunFilter { states: open_states(), ..RunFilter::default() };
                 many_open = self.total(open.clone()).await? > SCAN_LIMIT;
                 if !many_open {
-                    parts.push(RunFilter { created_before: since, ..open });
+                    ranges.push(RunFilter { created_before: since, ..open });
                 }
             }
-            for part in parts {
-                let with_text = RunFilter { text: Some(text.to_owned()), ..part.clone() };
-                let mut with_reference = RunQuery::default();
-                with_reference.filter = RunFilter { reference: Some(text.to_owned()), ..part };
-                found.extend(store.query_runs(with_reference, Page::first(MAX_RESULTS)).await?);
-                found.extend(store.list(with_text, Page::first(MAX_RESULTS)).await?);
+            for range in ranges {
+                found.extend(self.runs_with_reference_or_text(range, text).await?);
             }
         }
         let mut seen = BTreeSet::new();
         let rows = found.into_iter().filter(|row| seen.insert(row.run)).take(MAX_RESULTS as usize).collect();
         Ok(SearchResult { runs: self.statuses(rows).await?, since, many_open })
+    }
+
+    /// Reads `text` as the value of any label, and as a condition such as `customer=C-17` or `cents>=1000`.
+    async fn runs_with_label(&self, text: &str) -> Result<Vec<RunRow>, ClientError> {
+        let labels: BTreeSet<String> =
+            self.all_values().await?.into_iter().flat_map(|(_, values)| values.labels).collect();
+        let values = labels.iter().map(|label| (label.as_str(), text)).chain(text.split_once('='));
+        let conditions = values.filter_map(|(label, value)| LabelFilter::in_common_cases(label, value));
+        let comparison: Option<LabelFilter> = if text.contains(['<', '>']) { text.parse().ok() } else { None };
+        let mut found = Vec::new();
+        for condition in conditions.chain(comparison) {
+            let mut query = RunQuery::default();
+            query.labels.push(condition);
+            found.extend(self.client.store.query_runs(query, Page::first(MAX_RESULTS)).await?);
+        }
+        Ok(found)
+    }
+
+    /// Scans the runs in `range`: first for a remote reference, and then for the text itself.
+    async fn runs_with_reference_or_text(&self, range: RunFilter, text: &str) -> Result<Vec<RunRow>, ClientError> {
+        let store = &self.client.store;
+        let with_text = RunFilter { text: Some(text.to_owned()), ..range.clone() };
+        let mut with_reference = RunQuery::default();
+        with_reference.filter = RunFilter { reference: Some(text.to_owned()), ..range };
+        let mut found = store.query_runs(with_reference, Page::first(MAX_RESULTS)).await?;
+        found.extend(store.list(with_text, Page::first(MAX_RESULTS)).await?);
+        Ok(found)
     }
 
     /// Looks up a run by its ID, its key, `tenant/key`, or the idempotency key of one of its steps or undos in any
@@ -89,6 +102,7 @@ impl Operator {
             return Ok(Some(run));
         }
         let mut found = self.find_by_name(tenant, name).await?;
+        // A step's idempotency key may start with the ID of its run.
         if found.is_none()
             && let Some((prefix, _)) = name.split_once(':')
             && let Some(run) = parse_id(prefix)

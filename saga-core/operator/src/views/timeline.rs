@@ -116,8 +116,11 @@ enum Subject {
     Step(CallNumber),
     Wait(CallNumber),
     Review(u32),
-    /// A pause, by the sequence numbers of the entries that end it and start it.
-    Pause(Option<u64>, u64),
+    /// A pause, by the sequence numbers of its entries. The end comes first, so that a range finds the pauses by it.
+    Pause {
+        ended: Option<u64>,
+        started: u64,
+    },
     Delay,
     Event(u64),
 }
@@ -201,8 +204,9 @@ impl Rows {
     }
 
     fn close_pauses_ended_by(&mut self, stored: &StoredEntry) {
-        let ended = Subject::Pause(Some(stored.sequence), 0)..=Subject::Pause(Some(stored.sequence), u64::MAX);
-        for (_, row) in self.index.range(ended) {
+        let ended = Some(stored.sequence);
+        let pauses = Subject::Pause { ended, started: 0 }..=Subject::Pause { ended, started: u64::MAX };
+        for (_, row) in self.index.range(pauses) {
             self.rows[*row].close(stored.at, "ended");
         }
     }
@@ -234,7 +238,8 @@ impl Rows {
 
     fn pause(&mut self, run: &Run, stored: &StoredEntry, cause: PauseCause, by: &str) {
         if let Some(pause) = run.pauses().iter().find(|pause| pause.cause == cause) {
-            let row = self.add(Subject::Pause(pause.ended, stored.sequence), format!("paused by {by}"));
+            let subject = Subject::Pause { ended: pause.ended, started: stored.sequence };
+            let row = self.add(subject, format!("paused by {by}"));
             row.open(Activity::Pause, stored.at, "paused");
         }
     }
@@ -289,7 +294,9 @@ impl Rows {
                     self.held.insert(hold.call);
                 }
             }
-            Entry::AttemptStarted { call, .. } => drop(self.attempted.insert(call)),
+            Entry::AttemptStarted { call, .. } => {
+                self.attempted.insert(call);
+            }
             Entry::StepDone { call, .. } => self.settle(call, at, Outcome::Applied),
             Entry::StepFailed { call, .. } => {
                 // A step that was never sent has no attempt that would end its wait.
@@ -312,11 +319,9 @@ impl Rows {
             Entry::BranchesLost { lost, .. } => self.close_waits(at, |call| lost.contains(&call)),
             Entry::UnwindStarted { .. } => {
                 self.close_waits(at, |_| true);
-                self.close(
-                    Subject::Delay,
-                    run.delayed_until.map_or(at, |until| until.clamp(run.started.min(at), at)),
-                    "ended",
-                );
+                // The delay has ended with the unwind at the latest, and not before the run started.
+                let delay_end = run.delayed_until.map_or(at, |until| until.clamp(run.started.min(at), at));
+                self.close(Subject::Delay, delay_end, "ended");
             }
             Entry::Recovery(RecoveryEvent::Started(_)) => {
                 let row = self.add(Subject::Event(stored.sequence), "may have lost progress".to_owned());
@@ -369,7 +374,8 @@ impl Rows {
             row.periods.push(attempt_period(attempt, next));
             row.periods.extend(backoff_period(attempt, next, &reviews, settled));
         }
-        // An operator marks a step as applied an hour after its last attempt has timed out.
+        // A later outcome gets a period of its own. For example, an operator marks a step as applied an hour after
+        // its last attempt has timed out.
         if let Some(settled) = settled
             && let Some(last) = attempts.last()
             && last.ended.is_some_and(|end| end < settled.at)
