@@ -29,7 +29,8 @@ impl LimitedStore {
         query
     }
 
-    /// Applies the rule of [`RunQuery::access`] to one run.
+    /// Applies the rule of [`RunQuery::access`] to one run: its tenant must be allowed, and so must its owner or the
+    /// owner of one of its reviews.
     async fn allows(&self, row: &RunRow) -> Result<bool, StoreError> {
         if !self.access.allows_tenant(&row.tenant) {
             return Ok(false);
@@ -43,10 +44,8 @@ impl LimitedStore {
     }
 
     async fn if_allowed(&self, row: Option<RunRow>) -> Result<Option<RunRow>, StoreError> {
-        Ok(match row {
-            Some(row) if self.allows(&row).await? => Some(row),
-            _ => None,
-        })
+        let Some(row) = row else { return Ok(None) };
+        if self.allows(&row).await? { Ok(Some(row)) } else { Ok(None) }
     }
 
     async fn is_visible(&self, run: RunId) -> Result<bool, StoreError> {

@@ -6,20 +6,29 @@ use saga_store::wrappers::signatures::*;
 use std::collections::{BTreeSet, HashSet};
 
 impl LimitedStore {
-    /// A batch is visible if all of its runs exist and are allowed. The tenant of a purged run is unknown. Its creator
-    /// keeps seeing it after a purge, or after it has escalated reviews to other owners.
+    /// A batch is visible if all of its runs exist and are allowed. A purged run hides it, because that run's tenant is
+    /// unknown.
+    ///
+    /// The creator of a batch needs only one remaining run, and access to the tenants of all remaining runs. So the
+    /// creator keeps seeing it after a purge, or after it has escalated reviews to other owners.
     async fn allows_batch(&self, batch: &BatchRow) -> Result<bool, StoreError> {
-        let is_own = batch.by == self.actor;
+        let is_creator = batch.by == self.actor;
         let mut found = 0;
         for items in batch.frozen.items.chunks(LONGEST_BATCH as usize) {
             for row in self.whole.runs_by_id(items.iter().map(|(run, _)| *run).collect()).await? {
-                if !(self.access.allows_tenant(&row.tenant) && (is_own || self.allows(&row).await?)) {
+                if !self.access.allows_tenant(&row.tenant) {
+                    return Ok(false);
+                }
+                if !is_creator && !self.allows(&row).await? {
                     return Ok(false);
                 }
                 found += 1;
             }
         }
-        Ok(found > 0 && (is_own || found == batch.frozen.items.len()))
+        if found == 0 {
+            return Ok(false);
+        }
+        Ok(is_creator || found == batch.frozen.items.len())
     }
 
     async fn retain_batches(&self, batches: Vec<BatchRow>) -> Result<Vec<BatchRow>, StoreError> {
@@ -41,7 +50,9 @@ impl LimitedStore {
             records().filter(|record| record.run.is_none()).filter_map(|record| record.batch).collect();
         let mut batches = BTreeSet::new();
         for batch in named {
-            batches.extend(self.batch(batch).await?.map(|_| batch));
+            if self.batch(batch).await?.is_some() {
+                batches.insert(batch);
+            }
         }
         entries.retain(|entry| match (entry.recorded.deed.run, entry.recorded.deed.batch) {
             (Some(run), _) => runs.contains(&run),
@@ -96,10 +107,9 @@ wrap_store!(
             Box::pin(async move {
                 let mut found = Vec::new();
                 let limit = limit.min(LONGEST_BATCH) as usize;
-                while found.len() < limit
-                    && let page = self.whole.audit(filter.clone(), after, LONGEST_BATCH).await?
-                    && let Some(last) = page.last()
-                {
+                while found.len() < limit {
+                    let page = self.whole.audit(filter.clone(), after, LONGEST_BATCH).await?;
+                    let Some(last) = page.last() else { break };
                     after = last.recorded.number;
                     found.extend(self.retain_records(page).await?);
                 }
@@ -111,6 +121,7 @@ wrap_store!(
         fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
             Box::pin(async move {
                 let mut rows = self.whole.machines().await?;
+                // The stored counts cover all tenants. Replace them with the counts of the visible runs.
                 let open = self.open_runs(Timestamp(0)).await?;
                 for row in &mut rows {
                     row.open = open.iter().filter(|runs| runs.definition == row.definition).map(|runs| runs.open).sum();
@@ -125,9 +136,10 @@ wrap_store!(
         }
 
         fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
-            Box::pin(
-                async move { Ok(self.retain_batches(Vec::from_iter(self.whole.batch(batch).await?)).await?.pop()) },
-            )
+            Box::pin(async move {
+                let Some(row) = self.whole.batch(batch).await? else { return Ok(None) };
+                if self.allows_batch(&row).await? { Ok(Some(row)) } else { Ok(None) }
+            })
         }
 
         fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {

@@ -52,6 +52,7 @@ wrap_store!(
         fn journals(&self, runs: Vec<RunId>, limit: u32) -> StoreFuture<'_, Vec<Vec<StoredEntry>>> {
             Box::pin(async move {
                 let visible = self.visible(runs.clone()).await?;
+                // The journals are matched to the runs by position, so stop at the first hidden run.
                 self.whole.journals(runs.into_iter().take_while(|run| visible.contains(run)).collect(), limit).await
             })
         }

@@ -11,16 +11,20 @@ impl LimitedStore {
         let described = if self.access.owners().is_some() { self.whole.machines().await? } else { Vec::new() };
         let definitions =
             described.iter().filter_map(|row| serde_json::from_str::<StoredDefinition>(&row.machine).ok());
-        let own: Vec<StoredDefinition> = definitions.filter(|known| self.access.allows_owner(&known.owner)).collect();
-        rows.retain(|row| {
-            serde_json::from_str(&row.plan).is_ok_and(|Plan { declared, .. }| {
-                let is_own =
-                    |known: &StoredDefinition| known.saga == declared.saga && known.version == declared.version;
-                self.access.allows_tenant(&declared.tenant)
-                    && (self.access.owners().is_none() || own.iter().any(is_own))
-            })
-        });
+        let allowed: Vec<StoredDefinition> =
+            definitions.filter(|known| self.access.allows_owner(&known.owner)).collect();
+        rows.retain(|row| self.allows_schedule(row, &allowed));
         Ok(rows)
+    }
+
+    /// `allowed` has the definitions whose owner is allowed. A schedule with an unreadable plan is hidden.
+    fn allows_schedule(&self, row: &ScheduleRow, allowed: &[StoredDefinition]) -> bool {
+        let Ok(Plan { declared, .. }) = serde_json::from_str::<Plan>(&row.plan) else { return false };
+        if !self.access.allows_tenant(&declared.tenant) {
+            return false;
+        }
+        let is_scheduled = |known: &StoredDefinition| known.saga == declared.saga && known.version == declared.version;
+        self.access.owners().is_none() || allowed.iter().any(is_scheduled)
     }
 }
 
@@ -33,11 +37,10 @@ wrap_store!(
             let mut from = from.to_owned();
             Box::pin(async move {
                 let mut found = Vec::new();
-                while found.len() < limit as usize
-                    && let Some(table) = self.whole.schedules()
-                    && let rows = table.schedules_from(&from, LONGEST_BATCH).await?
-                    && let Some(last) = rows.last()
-                {
+                while found.len() < limit as usize {
+                    let Some(table) = self.whole.schedules() else { break };
+                    let rows = table.schedules_from(&from, LONGEST_BATCH).await?;
+                    let Some(last) = rows.last() else { break };
                     // Names contain no character below a space, so this is the first possible name after the last one.
                     from = format!("{} ", last.name);
                     found.extend(self.retain_schedules(rows).await?);
