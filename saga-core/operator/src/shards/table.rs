@@ -70,7 +70,9 @@ impl TryFrom<UncheckedTable> for ShardTable {
                         "{tenant:?} on the shard `{name}` is not a valid tenant: expected 1 to 255 bytes without surrounding spaces"
                     ));
                 }
-                if let Some(other) = by_tenant.insert(tenant.clone(), index).filter(|other| *other != index) {
+                if let Some(other) = by_tenant.insert(tenant.clone(), index)
+                    && other != index
+                {
                     let other = &shards[other].name;
                     return invalid(format!(
                         "the tenant `{tenant}` is on the shards `{other}` and `{name}`: keep the one that has its runs"

@@ -25,28 +25,35 @@ impl ShardedStore {
     /// Reads one shard's records. `after` is a number on that shard, but the results have combined numbers.
     async fn audit_of(&self, shard: usize, filter: AuditFilter, after: u64, limit: u32) -> Entries {
         let mut entries = self.read(shard, |store| store.audit(filter, after, limit)).await?;
-        entries.iter_mut().for_each(|entry| entry.recorded.number += shard as u64 * ShardedStore::AUDIT_NUMBERS);
+        for entry in &mut entries {
+            entry.recorded.number += shard as u64 * ShardedStore::AUDIT_NUMBERS;
+        }
         Ok(entries)
     }
 
     pub(super) async fn audit_page(&self, filter: AuditFilter, after: u64, limit: u32) -> Entries {
+        let (cursor_shard, cursor_number) = split_number(after);
+        // For the records of one run, read only its shard, unless the cursor is on another one.
         if let Some(run) = filter.run
             && let Some((shard, _)) = self.locate(run).await?
-            && (after == 0 || split_number(after).0 == shard)
+            && (after == 0 || cursor_shard == shard)
         {
-            return self.audit_of(shard, filter, split_number(after).1, limit).await;
+            return self.audit_of(shard, filter, cursor_number, limit).await;
         }
-        match filter.newest_first {
-            true => self.audit_before(filter, after, limit).await,
-            false => self.audit_after(filter, after, limit).await,
+        if filter.newest_first {
+            self.audit_before(filter, after, limit).await
+        } else {
+            self.audit_after(filter, after, limit).await
         }
     }
 
     /// Lists oldest first. The cursor applies only to its own shard, and later shards are read from their start.
     async fn audit_after(&self, filter: AuditFilter, after: u64, limit: u32) -> Entries {
-        let ((first, mut after), mut entries) = (split_number(after), Vec::new());
-        for shard in first..self.indices().end {
-            entries.extend(self.audit_of(shard, filter.clone(), std::mem::take(&mut after), limit).await?);
+        let (cursor_shard, cursor_number) = split_number(after);
+        let mut entries = Vec::new();
+        for shard in cursor_shard..self.indices().end {
+            let after = if shard == cursor_shard { cursor_number } else { 0 };
+            entries.extend(self.audit_of(shard, filter.clone(), after, limit).await?);
             if entries.len() >= limit as usize {
                 break;
             }

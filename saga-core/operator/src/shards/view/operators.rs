@@ -17,6 +17,7 @@ impl ShardedStore {
             Change::Begin(new) => vec![self.shards.table.index_of(&new.tenant)],
             Change::Pause { saga, version } | Change::Resume { saga, version } => {
                 let paused = self.all(|store| store.paused()).await?;
+                // A pause goes to the shards on which the saga is running, and a resume to those on which it is paused.
                 let is_resume = matches!(change, Change::Resume { .. });
                 self.indices().filter(|shard| is_paused(&paused[*shard], saga, *version) == is_resume).collect()
             }
@@ -43,6 +44,49 @@ impl ShardedStore {
             }
         }
         self.on(last, |store| store.act(change, record)).await
+    }
+
+    /// Changes state of which each shard has a copy, such as the setting of a limit. Stops at the first refusal. If no
+    /// shard has anything to change, the action is refused as stale.
+    async fn act_with_state_on_all(&self, change: Change, state: StateChange, record: AuditRecord) -> ActionResult {
+        let mut result = Err(Refused::StateChanged);
+        for shard in self.indices() {
+            let change = change.clone();
+            let state = state.clone();
+            let record = record.clone();
+            let copied = self.on(shard, |store| {
+                Box::pin(async move {
+                    let Some(state) = state.for_shard(store).await? else { return Ok(None) };
+                    state_of(store)?.act_with_state(change, state, record).await.map(Some)
+                })
+            });
+            match copied.await? {
+                Some(Ok(changed)) => result = Ok(changed),
+                Some(Err(refused)) => return Ok(Err(refused)),
+                None => {}
+            }
+        }
+        Ok(result)
+    }
+
+    /// Applies a change and its state in one transaction, on the shard that audits the action.
+    async fn act_with_state_on_one(&self, change: Change, state: StateChange, record: AuditRecord) -> ActionResult {
+        let mut parts = self.split(&change, &record).await?;
+        if parts.len() > 1 || matches!(change, Change::Purge { .. }) {
+            let message = "an action with stored state must concern one shard, because no transaction spans two";
+            return Err(StoreError::NotAStore(message.to_owned()));
+        }
+        let (mut shard, change) = parts.pop().unwrap_or((0, change));
+        // `split` falls back to the first shard for a purged run, but the run's state is still on its own shard.
+        // Only `Change::Record` needs this lookup, because other changes fail without the run.
+        let may_be_fallback = shard == 0 && matches!(change, Change::Record);
+        if may_be_fallback
+            && let Some(run) = record.run
+            && self.locate(run).await?.is_none()
+        {
+            shard = self.shard_of_purged(run).await?;
+        }
+        self.on(shard, |store| Box::pin(async { state_of(store)?.act_with_state(change, state, record).await })).await
     }
 
     /// Finds the shard of a purged run by its audit records. The first shard is the last choice, because it also
@@ -138,7 +182,9 @@ wrap_store!(
                 });
                 rows.dedup_by(|row, kept| {
                     let is_same = row.definition == kept.definition;
-                    kept.open += if is_same { row.open } else { 0 };
+                    if is_same {
+                        kept.open += row.open;
+                    }
                     is_same
                 });
                 Ok(rows)
@@ -247,41 +293,10 @@ wrap_store!(
         fn act_with_state(&self, change: Change, state: StateChange, record: AuditRecord) -> ActionFuture<'_> {
             Box::pin(async move {
                 if state.is_on_every_shard() {
-                    let mut changed = Err(Refused::StateChanged);
-                    for shard in self.indices() {
-                        let change = change.clone();
-                        let state = state.clone();
-                        let record = record.clone();
-                        let copied = self.on(shard, |store| {
-                            Box::pin(async move {
-                                let Some(state) = state.for_shard(store).await? else { return Ok(None) };
-                                state_of(store)?.act_with_state(change, state, record).await.map(Some)
-                            })
-                        });
-                        match copied.await? {
-                            Some(Err(refused)) => return Ok(Err(refused)),
-                            other => changed = other.unwrap_or(changed),
-                        }
-                    }
-                    return Ok(changed);
+                    self.act_with_state_on_all(change, state, record).await
+                } else {
+                    self.act_with_state_on_one(change, state, record).await
                 }
-                let mut parts = self.split(&change, &record).await?;
-                if parts.len() > 1 || matches!(change, Change::Purge { .. }) {
-                    let message =
-                        "an action with stored state must concern one shard, because no transaction spans two";
-                    return Err(StoreError::NotAStore(message.to_owned()));
-                }
-                let (mut shard, change) = parts.pop().unwrap_or((0, change));
-                // `split` falls back to the first shard for a purged run, but the run's state is still on its own
-                // shard.
-                // Only `Change::Record` needs this lookup, because other changes fail without the run.
-                if let (0, Change::Record, Some(run)) = (shard, &change, record.run)
-                    && self.locate(run).await?.is_none()
-                {
-                    shard = self.shard_of_purged(run).await?;
-                }
-                self.on(shard, |store| Box::pin(async { state_of(store)?.act_with_state(change, state, record).await }))
-                    .await
             })
         }
     }

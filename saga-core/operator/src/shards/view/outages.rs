@@ -49,7 +49,9 @@ impl ShardedStore {
                 while is_down.strong_count() > 0 && !responds(&*store).await {
                     sleep(PROBE_INTERVAL).await;
                 }
-                is_down.upgrade().inspect(|is_down| is_down[shard].store(false, Ordering::Relaxed));
+                if let Some(is_down) = is_down.upgrade() {
+                    is_down[shard].store(false, Ordering::Relaxed);
+                }
             });
         }
     }

@@ -49,6 +49,7 @@ impl ShardedStore {
         for (shard, group) in groups {
             let expected = results.len() + group.len();
             results.extend(self.on(shard, |store| store.commit(group)).await?);
+            // The shard has answered only some of its writes. Later results would be matched to the wrong writes.
             if results.len() < expected {
                 break;
             }
@@ -76,6 +77,7 @@ wrap_store!(
         fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
             Box::pin(async move {
                 let mut results = Vec::new();
+                // Earlier shards may have committed before one fails. Their results must not be lost.
                 match self.commit_into(writes, &mut results).await {
                     Err(error) if results.is_empty() => Err(error),
                     _ => Ok(results),

@@ -47,11 +47,12 @@ impl ScheduleStore for ShardedStore {
         Box::pin(async move {
             let found = self.all_schedules(write.name.clone(), 1).await?;
             let has_schedule = |shard: &usize| found[*shard].iter().any(|row| row.name == write.name);
-            let message = match self.indices().filter(has_schedule).collect::<Vec<usize>>()[..] {
+            let shards: Vec<usize> = self.indices().filter(has_schedule).collect();
+            let message = match shards[..] {
                 [shard] => {
-                    return self
-                        .on(shard, |store| Box::pin(async { schedules(store)?.write_schedule(write).await }))
-                        .await;
+                    let written =
+                        self.on(shard, |store| Box::pin(async { schedules(store)?.write_schedule(write).await }));
+                    return written.await;
                 }
                 [] if write.expected.is_some() => return Ok(false),
                 [] => "a schedule belongs to one shard: declare it on `shards.of(tenant)`",

@@ -17,15 +17,15 @@ impl ShardedStore {
             return Ok(vec![warning]);
         }
         let mut warnings = Vec::new();
-        let own = self.all(|store| store.warnings()).await?;
+        let warnings_by_shard = self.all(|store| store.warnings()).await?;
         let paused = self.all(|store| store.paused()).await?;
         let anywhere = paused_anywhere(&paused);
-        let mut names = BTreeSet::new();
+        let mut schedule_names = BTreeSet::new();
         let schedules = match self.schedules() {
             Some(_) => self.all_schedules(String::new(), LONGEST_BATCH).await?,
             None => Vec::new(),
         };
-        for (shard, mut found) in own.into_iter().enumerate() {
+        for (shard, mut found) in warnings_by_shard.into_iter().enumerate() {
             found.extend(self.misplaced_tenant_warnings(shard).await?);
             for row in anywhere.iter().filter(|row| !is_paused(&paused[shard], &row.saga, row.version)) {
                 found.push(format!(
@@ -33,8 +33,11 @@ impl ShardedStore {
                     row.saga, row.version
                 ));
             }
-            for row in schedules.get(shard).into_iter().flatten().filter(|row| !names.insert(&row.name)) {
-                found.push(format!("another shard has a schedule `{}` too: give each its own name", row.name));
+            for row in schedules.get(shard).into_iter().flatten() {
+                let is_first = schedule_names.insert(&row.name);
+                if !is_first {
+                    found.push(format!("another shard has a schedule `{}` too: give each its own name", row.name));
+                }
             }
             warnings.extend(found.iter().map(|message| format!("shard `{}`: {message}", self.name(shard))));
         }
