@@ -11,14 +11,15 @@ pub fn csv_row(cells: impl IntoIterator<Item = impl AsRef<str>>, numeric: &[usiz
     let cells = cells.into_iter().enumerate().map(|(column, cell)| {
         let cell = cell.as_ref();
         let is_formula = cell.starts_with(['\t', '\r']) || cell.trim_start().starts_with(['=', '+', '-', '@']);
-        format!("{}{cell}", if is_formula && !numeric.contains(&column) { "'" } else { "" })
+        if is_formula && !numeric.contains(&column) { format!("'{cell}") } else { cell.to_owned() }
     });
     let mut builder = WriterBuilder::new();
     let mut writer = builder.quote_style(QuoteStyle::NonNumeric).terminator(Terminator::CRLF).from_writer(Vec::new());
     // Writing one record of strings to a vector cannot fail.
     drop(writer.write_record(cells));
     let row = writer.into_inner().unwrap_or_default();
-    saga_model::escape::escape_controls(&String::from_utf8_lossy(row.strip_suffix(b"\r\n").unwrap_or(&row))) + "\r\n"
+    let line = String::from_utf8_lossy(row.strip_suffix(b"\r\n").unwrap_or(&row));
+    saga_model::escape::escape_controls(&line) + "\r\n"
 }
 
 #[cfg(test)]

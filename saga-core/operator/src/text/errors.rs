@@ -18,24 +18,40 @@ const OUTCOMES: [(&str, &str); 6] = [
 ///
 /// The stored message keeps its order, because programs compare it.
 pub fn status_first(text: &str) -> String {
-    let mut words = std::iter::once(0).chain(text.match_indices(' ').map(|(index, _)| index + 1));
-    let reordered = words.find_map(|start| Some(format!("{}{}", &text[..start], reorder(&text[start..])?)));
-    reordered.unwrap_or_else(|| text.to_owned())
+    let word_starts = std::iter::once(0).chain(text.match_indices(' ').map(|(index, _)| index + 1));
+    for start in word_starts {
+        let (prefix, message) = text.split_at(start);
+        if let Some(reordered) = reorder(message) {
+            return format!("{prefix}{reordered}");
+        }
+    }
+    text.to_owned()
 }
 
-fn reorder(message: &str) -> Option<String> {
+/// Splits an HTTP error into its request, formatted as a suffix, and its outcome. The suffix is empty if the message
+/// names no address, as in `the request returned 503`.
+fn split_request(message: &str) -> Option<(String, &str)> {
     let mut starts = METHODS.into_iter().chain(["the request to"]);
-    let (request, outcome) = match starts.find_map(|start| message.strip_prefix(start)?.strip_prefix(' ')) {
-        Some(rest) => {
-            let (_, outcome) = rest.split_once(' ').filter(|(address, _)| address.contains('/'))?;
-            (format!(" ({})", message.strip_suffix(outcome)?.trim_end()), outcome)
-        }
-        None => (String::new(), message.strip_prefix("the request ").filter(|rest| rest.starts_with("returned "))?),
+    let Some(rest) = starts.find_map(|start| message.strip_prefix(start)?.strip_prefix(' ')) else {
+        let outcome = message.strip_prefix("the request ").filter(|rest| rest.starts_with("returned "))?;
+        return Some((String::new(), outcome));
     };
-    let (words, rest) = OUTCOMES.into_iter().find_map(|(old, new)| Some((new, outcome.strip_prefix(old)?)))?;
-    let has_status = rest.split(' ').next().is_some_and(|status| matches!(status.parse(), Ok(100..=599_u16)));
-    if words.is_empty() && !has_status {
+    let (address, outcome) = rest.split_once(' ')?;
+    if !address.contains('/') {
         return None;
     }
-    Some(format!("{words}{rest}{request}"))
+    let request = message.strip_suffix(outcome)?.trim_end();
+    Some((format!(" ({request})"), outcome))
+}
+
+/// Returns `None` unless `message` starts with an HTTP error.
+fn reorder(message: &str) -> Option<String> {
+    let (request, outcome) = split_request(message)?;
+    let (replacement, rest) = OUTCOMES.into_iter().find_map(|(old, new)| Some((new, outcome.strip_prefix(old)?)))?;
+    let has_status = rest.split(' ').next().is_some_and(|status| matches!(status.parse(), Ok(100..=599_u16)));
+    // A bare `returned` is dropped only before an HTTP status.
+    if replacement.is_empty() && !has_status {
+        return None;
+    }
+    Some(format!("{replacement}{rest}{request}"))
 }

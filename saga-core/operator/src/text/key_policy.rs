@@ -8,14 +8,14 @@ pub fn key_policy(policy: Option<KeyPolicy>) -> String {
     let Some(KeyPolicy { remember_for, derive_run_ids, .. }) = policy else {
         return "The shards have different key policies.".to_owned();
     };
-    let fate = match remember_for.is_zero() {
-        true => "can start new runs at once".to_owned(),
-        false => format!("are remembered for {}", duration(remember_for)),
+    let fate = if remember_for.is_zero() {
+        "can start new runs at once".to_owned()
+    } else {
+        format!("are remembered for {}", duration(remember_for))
     };
-    match derive_run_ids {
-        true => format!(
-            "Run IDs are derived from keys, which stay taken permanently. The keys of other purged runs {fate}."
-        ),
-        false => format!("The keys of purged runs {fate}."),
+    if derive_run_ids {
+        format!("Run IDs are derived from keys, which stay taken permanently. The keys of other purged runs {fate}.")
+    } else {
+        format!("The keys of purged runs {fate}.")
     }
 }

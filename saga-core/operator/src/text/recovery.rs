@@ -69,6 +69,7 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
         steps.push("Compare the runs in review with the services' records, and decide them.".to_owned());
     }
     if is_open {
+        // `{from:.10}` below keeps only the date of a timestamp.
         let [from, to] = [recovery.since, recovery.until].map(|time| time.to_string());
         steps.push(format!(
             "Find the runs that are missing altogether, with each service's statement: `saga reconcile FILE --step STEP \
@@ -90,8 +91,6 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
                 shell_word(name)
             )
         }));
-    }
-    if is_open {
         steps.push(format!("Confirm all this with `{saga} recovery finish --reason TEXT`."));
     }
     steps

@@ -20,7 +20,8 @@ pub fn period_end(text: &str, zone: &TimeZone) -> Option<Timestamp> {
 /// Like [`period_end`], but an end with a time of day is exclusive.
 pub fn period_until(text: &str, zone: &TimeZone) -> Option<Timestamp> {
     let bound = Bound::parse(text, zone)?;
-    Some(if bound.is_date { bound.last.plus(Duration::from_micros(1)) } else { bound.first }.max(Timestamp(0)))
+    let end = if bound.is_date { bound.last.plus(Duration::from_micros(1)) } else { bound.first };
+    Some(end.max(Timestamp(0)))
 }
 
 /// Formats a duration in one unit, or in two where one would be too coarse: `59 min`, `1 d 2 h`.

@@ -25,8 +25,8 @@ pub struct DecisionText {
 /// Describes a decision about a review of this run.
 pub fn decision(review: &ReviewView, action: Action, run: &Status) -> DecisionText {
     let is_cancelled = run.cancel_requested && !run.state.is_terminal();
-    let (is_about_run, is_about_undo) =
-        (review.call.is_none(), matches!(review.reason, Reason::UndoFailed | Reason::UndoRefused));
+    let is_about_run = review.call.is_none();
+    let is_about_undo = matches!(review.reason, Reason::UndoFailed | Reason::UndoRefused);
     let (label, description) = match action {
         _ if let Some(text) = Violation::of(&review.last).and_then(|violation| about_violation(violation, action)) => {
             text
@@ -179,17 +179,19 @@ pub fn plan_lines(plan: &[Planned], effects: &[PlannedEffect], undo: fn(Plan) ->
         }
     };
     let describe = |planned: &Planned| {
-        let under = || effects.iter().filter(|effect| effect.under == planned.call);
-        let same = under().find(|effect| (&effect.planned.step, effect.planned.plan) == (&planned.step, planned.plan));
-        let mut own = line(planned.call, planned, same.and_then(|effect| effect.amount.as_ref()));
+        let effects_of_call = || effects.iter().filter(|effect| effect.under == planned.call);
+        let effect =
+            effects_of_call().find(|effect| effect.planned.step == planned.step && effect.planned.plan == planned.plan);
+        let mut described = line(planned.call, planned, effect.and_then(|effect| effect.amount.as_ref()));
         if let Plan::UndoChild { .. } = planned.plan {
-            own.step = crate::call_name(&planned.step, planned.call);
+            described.step = crate::call_name(&planned.step, planned.call);
             // The plan itself lists the effects that children keep.
             let is_undone = |plan| !matches!(plan, Plan::Keep | Plan::UndoChild { .. });
-            let undone = under().filter(|effect| effect.is_in_child && is_undone(effect.planned.plan));
-            own.children = undone.map(|effect| line(planned.call, &effect.planned, effect.amount.as_ref())).collect();
+            let undone = effects_of_call().filter(|effect| effect.is_in_child && is_undone(effect.planned.plan));
+            described.children =
+                undone.map(|effect| line(planned.call, &effect.planned, effect.amount.as_ref())).collect();
         }
-        own
+        described
     };
     plan.iter().map(describe).collect()
 }
@@ -231,18 +233,17 @@ pub fn step_contract(promise: &Promise) -> String {
 /// Returns the reason why a run is not progressing. For a quarantined run and a completed child, this differs from
 /// `Status::why`, which keeps an older wording because programs rely on it.
 pub fn stall_reason(status: &Status) -> Option<String> {
-    let reworded = |why: &String| match why.strip_prefix("is completed, and ends with its parent") {
-        Some(parent) => format!("done; can still be undone by its parent{parent}"),
-        None if status.cancel_requested && status.state == State::Review => {
-            format!("{why}; the run was cancelled, and is undone after the decision")
-        }
-        None => why.clone(),
-    };
-    status
-        .quarantined
-        .as_ref()
-        .map(|cause| format!("quarantined: {cause}"))
-        .or_else(|| status.why.as_ref().map(reworded))
+    if let Some(cause) = &status.quarantined {
+        return Some(format!("quarantined: {cause}"));
+    }
+    let reason = status.why.as_ref()?;
+    if let Some(parent) = reason.strip_prefix("is completed, and ends with its parent") {
+        return Some(format!("done; can still be undone by its parent{parent}"));
+    }
+    if status.cancel_requested && status.state == State::Review {
+        return Some(format!("{reason}; the run was cancelled, and is undone after the decision"));
+    }
+    Some(reason.clone())
 }
 
 /// Like [`AuditRecord::in_words`], but names the step of a rewind without the call numbers that its record stores.
@@ -251,11 +252,16 @@ pub fn audit_action(record: &AuditRecord) -> String {
         return format!("found a difference in {}", record.detail);
     }
     let text = record.in_words();
-    let reworded = text.split_once("back to call ").and_then(|(action, target)| {
-        let (step, rest) = target.split_once(" (")?.1.split_once("), of ")?;
-        Some(format!("{action}back to {step}{}", rest.split_once(" calls")?.1))
-    });
-    reworded.unwrap_or(text)
+    without_call_numbers(&text).unwrap_or(text)
+}
+
+/// Turns `back to call 2 (reserve), of 5 calls` within a text into `back to reserve`.
+fn without_call_numbers(text: &str) -> Option<String> {
+    let (action, rest) = text.split_once("back to call ")?;
+    let (_call, rest) = rest.split_once(" (")?;
+    let (step, rest) = rest.split_once("), of ")?;
+    let (_count, rest) = rest.split_once(" calls")?;
+    Some(format!("{action}back to {step}{rest}"))
 }
 
 /// The caveat of taking over a run.
