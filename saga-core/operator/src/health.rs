@@ -28,10 +28,9 @@ pub(crate) async fn count_reviews(
     limit: u64,
 ) -> Result<u64, StoreError> {
     let mut count = 0;
-    while count <= limit
-        && let rows = find_reviews(store, query.clone(), Page::first(LONGEST_BATCH)).await?
-        && let Some(last) = rows.last()
-    {
+    while count <= limit {
+        let rows = find_reviews(store, query.clone(), Page::first(LONGEST_BATCH)).await?;
+        let Some(last) = rows.last() else { break };
         query.after = Some(last.review.sort_key());
         count += rows.len() as u64;
     }

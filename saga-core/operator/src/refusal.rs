@@ -152,8 +152,8 @@ impl AnyRole {
 /// Refuses an operation that affects all tenants if the access is limited.
 #[doc(hidden)]
 pub fn require_whole_store(access: &Access, operation: &str) -> Result<(), Refusal> {
-    match access.is_limited() {
-        true => Err(Refusal::OutsideAccess { access: access.clone(), operation: operation.to_owned() }),
-        false => Ok(()),
+    if access.is_limited() {
+        return Err(Refusal::OutsideAccess { access: access.clone(), operation: operation.to_owned() });
     }
+    Ok(())
 }

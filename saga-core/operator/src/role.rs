@@ -64,7 +64,9 @@ impl Identity {
     /// The principal becomes a program with [`Role::Viewer`].
     #[must_use]
     pub fn into_client(mut self) -> Identity {
-        (self.principal.role, self.principal.actor.kind, self.is_client) = (Role::Viewer, ActorKind::Key, true);
+        self.principal.role = Role::Viewer;
+        self.principal.actor.kind = ActorKind::Key;
+        self.is_client = true;
         self
     }
 
@@ -72,7 +74,8 @@ impl Identity {
     #[doc(hidden)]
     #[must_use]
     pub fn with_role(mut self, role: AnyRole) -> Identity {
-        (self.principal.role, self.is_client) = (role.base(), false);
+        self.principal.role = role.base();
+        self.is_client = false;
         if role == AnyRole::Client { self.into_client() } else { self }
     }
 }

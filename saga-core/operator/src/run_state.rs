@@ -34,7 +34,8 @@ impl OperatorState for RunStates {
 
 impl RunStates {
     fn get<T: PerRunState>(&self) -> Result<Option<T>, StoreError> {
-        self.states.get(T::NAME).map(|json| serde_json::from_str(json.get())).transpose().map_err(|error| {
+        let Some(json) = self.states.get(T::NAME) else { return Ok(None) };
+        serde_json::from_str::<T>(json.get()).map(Some).map_err(|error| {
             StoreError::NotAStore(format!("cannot deserialize `{}` of run {}: {error}", T::NAME, self.run))
         })
     }
@@ -59,9 +60,11 @@ impl<T: PerRunState> StateSlot<T> {
                 .map_err(|error| Refused::Rejected(format!("cannot serialize `{}`: {error}", T::NAME)))?;
             states.insert(T::NAME.to_owned(), json);
         }
+        if states.is_empty() {
+            return Ok(self.stored.as_ref().map(StateChange::delete));
+        }
         let value = RunStates { run: self.run, states };
         match &self.stored {
-            stored if value.states.is_empty() => Ok(stored.as_ref().map(StateChange::delete)),
             Some(stored) => StateChange::replace(stored, &value).map(Some),
             None => StateChange::create(&self.run.to_string(), &value).map(Some),
         }
@@ -73,7 +76,10 @@ impl Operator {
     pub(crate) async fn run_state<T: PerRunState>(&self, run: RunId) -> Result<Option<StateSlot<T>>, StoreError> {
         let Some(store) = self.client.unrestricted().store.operator_state() else { return Ok(None) };
         let stored = store.get_for_run::<RunStates>(run).await?;
-        let value = stored.as_ref().map_or(Ok(None), |stored| stored.value.get())?;
+        let value = match &stored {
+            Some(stored) => stored.value.get()?,
+            None => None,
+        };
         Ok(Some(StateSlot { value, run, stored }))
     }
 
@@ -82,7 +88,9 @@ impl Operator {
         let Some(store) = self.client.unrestricted().store.operator_state() else { return Ok(Vec::new()) };
         let mut found = Vec::new();
         for stored in store.list::<RunStates>().await? {
-            found.extend(stored.value.get()?.map(|value| (stored.value.run, value)));
+            if let Some(value) = stored.value.get()? {
+                found.push((stored.value.run, value));
+            }
         }
         Ok(found)
     }

@@ -43,7 +43,9 @@ impl Totals {
             while let Some(call) = calls.pop() {
                 let Some(step) = run.step(call) else { continue };
                 match (run.amount(call), step.child) {
-                    (Some(amount), _) => drop(self.amounts.insert((id, call), amount.clone())),
+                    (Some(amount), _) => {
+                        self.amounts.insert((id, call), amount.clone());
+                    }
                     (None, Some(child)) => pending.push((child.run, None)),
                     // A capture without an amount is worth the hold that it consumes.
                     (None, None) => calls.extend(&step.consumes),

@@ -35,7 +35,7 @@ pub(super) struct Execution<'a> {
     pub(super) record: AuditRecord,
     pub(super) details: PlanDetails,
     /// Further state that the plan's token covers.
-    shown: Sha256,
+    token_state: Sha256,
     /// The token of the plan that the caller has shown.
     pub(super) shown_token: Option<&'a str>,
     pub(super) key: Option<&'a IdempotencyKey>,
@@ -65,7 +65,7 @@ impl<'a> Execution<'a> {
             mode,
             record,
             details: PlanDetails::default(),
-            shown: Sha256::new(),
+            token_state: Sha256::new(),
             shown_token: None,
             key: None,
         };
@@ -82,13 +82,13 @@ impl<'a> Execution<'a> {
     /// Adds state to the plan's token. Call it before checking the values that the operator entered, because a form
     /// gets its token from a plan without values.
     pub(super) fn add_to_token(&mut self, state: &impl Serialize) {
-        self.shown.update(serde_json::to_vec(state).unwrap_or_default());
+        self.token_state.update(serde_json::to_vec(state).unwrap_or_default());
     }
 
     pub(super) fn token(&self) -> String {
         // The cutoff of a purge is part of the plan, and is not a state that could change.
         let details = serde_json::to_vec(&PlanDetails { cutoff: None, ..self.details.clone() }).unwrap_or_default();
-        hex(&self.shown.clone().chain_update(details).finalize()[..16])
+        hex(&self.token_state.clone().chain_update(details).finalize()[..16])
     }
 
     /// Marks the end of the checks. Returns the audit record for the write, or stops if nothing may be written.
@@ -100,7 +100,10 @@ impl<'a> Execution<'a> {
         let as_planned =
             || AuditRecord { seen: self.record.seen.or(self.details.journal_length), ..self.record.clone() };
         match self.mode {
-            Mode::Plan => limits::deed(&self.record).map_or_else(refuse, |()| Err(Stop::Planned)),
+            Mode::Plan => match limits::deed(&self.record) {
+                Ok(()) => Err(Stop::Planned),
+                Err(refused) => refuse(refused),
+            },
             _ if self.shown_token.is_some_and(|shown| shown != self.token()) => refuse(stale()),
             Mode::Apply(plan) if plan.refusal.is_some() || plan.details != self.details => refuse(stale()),
             Mode::Apply(plan) if !plan.use_up() => refuse(Refusal::AlreadyApplied),
@@ -171,7 +174,9 @@ impl Operator {
         outcome: Accepted,
     ) -> Written {
         let Some(key) = execution.key else { return self.write(change, record).await };
-        Ok(completed_at(self.receipts()?.act_with_state(change, self.receipt(key, outcome).await?, record).await?))
+        let receipts = self.receipts()?;
+        let receipt = self.receipt(key, outcome).await?;
+        Ok(completed_at(receipts.act_with_state(change, receipt, record).await?))
     }
 
     /// Like [`Operator::write_decisive`], for a change that the store makes to a review directly.
@@ -212,7 +217,8 @@ impl Operator {
 
     /// Calls [`Execution::proceed`], and then commits `change`.
     pub(super) async fn finish(&self, execution: &Execution<'_>, change: Change) -> ActionResult {
-        let written = self.write_decisive(execution, change, execution.proceed()?, Accepted::Done).await?;
+        let record = execution.proceed()?;
+        let written = self.write_decisive(execution, change, record, Accepted::Done).await?;
         Ok(ActionOutcome::Done { at: written.map_err(Stop::by_store)? })
     }
 

@@ -44,6 +44,7 @@ impl RewindLog {
             let action = Some(action.to_owned());
             let filter = AuditFilter { run, action, newest_first: true, ..AuditFilter::default() };
             records.extend(client.scan_accepted(filter, 0, limit).await?);
+            // The proposals are read first. Without one, there is nothing to withdraw or approve.
             if records.is_empty() {
                 break;
             }
@@ -67,9 +68,11 @@ impl RewindLog {
 
     /// Returns whether an older client, which writes only the audit log, has ended or replaced a stored proposal.
     pub(super) fn overrides(&self, PendingRewind { target, proposal }: &PendingRewind) -> bool {
-        self.0.iter().find(|(logged, _)| logged == target).is_some_and(|(_, Recorded { deed: record, .. })| {
-            record.action != PROPOSE_REWIND || record.actor.id != proposal.by || record.why != proposal.why
-        })
+        let Some((_, latest)) = self.0.iter().find(|(logged, _)| logged == target) else { return false };
+        let record = &latest.deed;
+        let has_ended = record.action != PROPOSE_REWIND;
+        let is_replaced = record.actor.id != proposal.by || record.why != proposal.why;
+        has_ended || is_replaced
     }
 }
 

@@ -22,16 +22,18 @@ impl Operator {
         let Some(size) = size else {
             return self.write_setting::<LimitSetting>(execution, &LimitSetting::id(limit, key), None).await;
         };
-        let Some(whole) = views.iter().find(|view| view.name == limit && view.key.is_none() && view.declared.is_some())
-        else {
+        let declared = views.iter().find(|view| view.name == limit && view.key.is_none() && view.declared.is_some());
+        let Some(declared) = declared else {
             return refuse(Refusal::NotFound(format!("no worker has a limit named `{limit}`")));
         };
-        if key.is_some() && !whole.has_keys {
+        if key.is_some() && !declared.has_keys {
             return refuse(Refusal::InvalidInput(format!(
                 "the limit `{limit}` has no keys: its steps have no `limit_key`"
             )));
         }
-        key.map_or(Ok(()), |key| limits::name("the key of a limit", key)).or_else(refuse)?;
+        if let Some(key) = key {
+            limits::name("the key of a limit", key).or_else(refuse)?;
+        }
         if let Some(flaw) = size.flaw() {
             return refuse(Refusal::InvalidInput(flaw.to_owned()));
         }
@@ -60,7 +62,9 @@ impl Operator {
             (Some(stored), None) => Ok(StateChange::delete(&stored)),
             (None, None) => return refuse(Refusal::InvalidState("there is no such setting to reset".to_owned())),
         };
-        let written = states.act_with_state(Change::Record, change.or_else(refuse)?, execution.proceed()?).await?;
+        let change = change.or_else(refuse)?;
+        let record = execution.proceed()?;
+        let written = states.act_with_state(Change::Record, change, record).await?;
         Ok(ActionOutcome::Done { at: completed_at(written).map_err(Stop::by_store)? })
     }
 }

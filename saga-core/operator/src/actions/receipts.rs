@@ -111,8 +111,10 @@ impl Operator {
         };
         let Some(stored) = receipts.get::<Receipt>(&self.receipt_id(key)).await? else { return Ok(None) };
         let Receipt { request, at, outcome } = stored.value;
+        if request != self.scoped(key).request {
+            return Ok(Some(Err(Refusal::KeyReused)));
+        }
         let (outcome, decision) = match outcome {
-            _ if request != self.scoped(key).request => return Ok(Some(Err(Refusal::KeyReused))),
             Accepted::Done => (ActionOutcome::Done { at }, None),
             Accepted::Decided { run, review, seen } => (ActionOutcome::Done { at }, Some((run, review, seen))),
             Accepted::Proposed => (ActionOutcome::Proposed { at }, None),

@@ -58,7 +58,11 @@ impl ProposalState {
         let Some(slot) = &self.0 else { return Ok(None) };
         let RewindTarget { to, step, calls, .. } = target.clone();
         let Proposals(mut proposals) = self.proposals();
-        proposals.retain(|other| other.calls >= calls && (other.to, other.calls) != (to, calls));
+        proposals.retain(|other| {
+            let has_lapsed = other.calls < calls;
+            let is_same_target = other.to == to && other.calls == calls;
+            !has_lapsed && !is_same_target
+        });
         if let Some(RewindProposal { by, at, why }) = proposal {
             proposals.push(StoredProposal { to, step, calls, by, at, reason: why });
         }

@@ -72,9 +72,11 @@ impl Operator {
                 continue;
             }
             let Some(run) = record.deed.run else { continue };
-            let first =
-                store.journal(run, 0, 1).await?.pop().and_then(|first| codec::decode(&first, self.encoding()).ok());
-            if matches!(first, Some(Entry::Started { tenant, inputs, .. }) if tenant == start.tenant && inputs.same_value(&wanted))
+            let first = store.journal(run, 0, 1).await?.pop();
+            if let Some(first) = first
+                && let Ok(Entry::Started { tenant, inputs, .. }) = codec::decode(&first, self.encoding())
+                && tenant == start.tenant
+                && inputs.same_value(&wanted)
             {
                 return Ok(Some(StartWarning::Repeated { run, at: record.at }));
             }

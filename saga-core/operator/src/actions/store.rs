@@ -19,7 +19,9 @@ impl Operator {
         after: u64,
         limit: u32,
     ) -> Result<Result<Vec<AuditEntry>, Answer>, ClientError> {
-        if let (None, Err(refusal)) = (filter.run, self.require(Right::Audit)) {
+        if filter.run.is_none()
+            && let Err(refusal) = self.require(Right::Audit)
+        {
             return Ok(Err(self.record_refusal(self.audit_record("audit", None, ""), refusal).await?.into()));
         }
         Ok(Ok(self.client.store.audit(filter, after, limit).await?))
