@@ -34,6 +34,12 @@ struct Registered {
     results: BTreeMap<String, Vec<Value>>,
 }
 
+fn push_distinct(schemas: &mut Vec<Value>, schema: Value) {
+    if !schemas.contains(&schema) {
+        schemas.push(schema);
+    }
+}
+
 fn any_of(schemas: &[Value]) -> Value {
     if let [only] = schemas { only.clone() } else { json!({ "anyOf": schemas }) }
 }
@@ -50,16 +56,14 @@ impl Registered {
                 found.inputs.insert(saga.clone(), input.clone());
             }
             let is_other = |other: &saga_core::store::DefinitionRow| other.saga == *saga && other.version != version;
-            if definitions.iter().any(|(row, _)| is_other(&row.definition))
+            let has_other_versions = definitions.iter().any(|(row, _)| is_other(&row.definition));
+            if has_other_versions
                 && operator.definition_to_start(saga, Some(version)).await?.as_ref() == Some(definition)
             {
                 found.versions.insert((saga.clone(), version), input);
             }
             for (name, schema) in operator.result_schemas(definition).await? {
-                let schemas = found.results.entry(type_name(&name)).or_default();
-                if !schemas.contains(&schema) {
-                    schemas.push(schema);
-                }
+                push_distinct(found.results.entry(type_name(&name)).or_default(), schema);
             }
             let notes = operator.signal_notes(definition).await?;
             for (name, schema) in operator.signal_schemas(definition).await? {
@@ -73,10 +77,7 @@ impl Registered {
                     segments.push("/answers/");
                 }
                 for segment in segments {
-                    let schemas = found.signals.entry((segment, name.clone())).or_default();
-                    if !schemas.contains(&schema) {
-                        schemas.push(schema.clone());
-                    }
+                    push_distinct(found.signals.entry((segment, name.clone())).or_default(), schema.clone());
                 }
             }
         }
@@ -132,12 +133,14 @@ pub(crate) async fn document(operator: &Operator, base: &str, rate: NonZeroU32) 
     for operation in handlers::operations() {
         for variant in registered.variants(&operation) {
             let mut id = identifier(&format!("{} {}", operation.id, variant.name));
+            // Different names, such as `ship-order` and `ship_order`, can have the same identifier.
             while !ids.insert(id.clone()) {
                 id.push('2');
             }
             let described = describe(&operation, &variant, id, &mut schemas);
-            paths.entry(variant.path).or_insert_with(|| json!({}))[operation.method.as_str().to_lowercase()] =
-                described;
+            let method = operation.method.as_str().to_lowercase();
+            let path_item = paths.entry(variant.path).or_insert_with(|| json!({}));
+            path_item[method] = described;
         }
     }
     // Not the bare value: openapi-python-client fails on a component that is a union of nested objects.
@@ -189,10 +192,12 @@ fn describe(operation: &Operation, variant: &Variant, id: String, schemas: &mut 
     let is_action = operation.method == Method::POST;
     let names = variant.path.split('/').filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
     let mut parameters: Vec<Value> = names.map(|name| path_parameter(name, schemas)).collect();
+    let is_about_reviews = operation.path.contains("review") || operation.path.contains("answers");
+    let tag = if is_about_reviews { "reviews" } else { "runs" };
     let mut described = json!({
         "operationId": id,
         "summary": operation.summary,
-        "tags": [if operation.path.contains("review") || operation.path.contains("answers") { "reviews" } else { "runs" }],
+        "tags": [tag],
         "responses": responses(is_action, schemas),
     });
     described["responses"]["200"] = json!({ "description": "Success", "content": { "application/json": { "schema": (operation.output)(schemas) } } });
@@ -237,9 +242,10 @@ fn path_parameter(name: &str, schemas: &mut SchemaGenerator) -> Value {
 fn responses(is_action: bool, schemas: &mut SchemaGenerator) -> Value {
     let only_of_actions = [408, 409, 413, 415, 422];
     let mut kinds: BTreeMap<u16, Vec<String>> = BTreeMap::new();
-    for kind in Kind::ALL.iter().filter(|kind| kind.0 != StatusCode::METHOD_NOT_ALLOWED) {
-        if is_action || !only_of_actions.contains(&kind.0.as_u16()) {
-            kinds.entry(kind.0.as_u16()).or_default().push(format!("`{}`: {}.", kind.uri(), kind.2));
+    for kind in Kind::ALL.iter().filter(|kind| kind.status != StatusCode::METHOD_NOT_ALLOWED) {
+        let status = kind.status.as_u16();
+        if is_action || !only_of_actions.contains(&status) {
+            kinds.entry(status).or_default().push(format!("`{}`: {}.", kind.uri(), kind.title));
         }
     }
     let content = json!({ problem::CONTENT_TYPE: { "schema": schemas.subschema_for::<Problem>() } });

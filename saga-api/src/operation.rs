@@ -48,10 +48,8 @@ impl Operation {
         let parameters = Arc::new(input["properties"].as_object().cloned().unwrap_or_default());
         let route = get(async move |mut parts: Parts| {
             let query = query_string::parse(parts.uri.query().unwrap_or_default(), &parameters)?;
-            Ok::<_, Problem>(json(
-                &handler(call(&mut parts, None).await?, query).await?,
-                large_integers::notation(&parts.headers)?,
-            ))
+            let output = handler(call(&mut parts, None).await?, query).await?;
+            Ok::<_, Problem>(json(&output, large_integers::notation(&parts.headers)?))
         });
         Operation { method: Method::GET, path, id, summary, input, output: SchemaGenerator::subschema_for::<R>, route }
     }
@@ -67,10 +65,8 @@ impl Operation {
             let body = parse_body(&bytes)?;
             let request = [parts.uri.path().as_bytes(), b" ", &without_context(&bytes)].concat();
             let key = idempotency_key(&parts.headers)?.map(|key| IdempotencyKey::new(key, &request));
-            Ok::<_, Problem>(json(
-                &handler(call(&mut parts, key).await?, body).await?,
-                large_integers::notation(&parts.headers)?,
-            ))
+            let output = handler(call(&mut parts, key).await?, body).await?;
+            Ok::<_, Problem>(json(&output, large_integers::notation(&parts.headers)?))
         });
         let input = schema_of::<B>();
         let output = SchemaGenerator::subschema_for::<R>;
@@ -95,11 +91,12 @@ async fn call(parts: &mut Parts, key: Option<IdempotencyKey>) -> Result<Call, Pr
 
 async fn read_body(request: Request) -> Result<(Parts, axum::body::Bytes), Problem> {
     let (parts, body) = request.into_parts();
-    // A client that puts `dry_run` here must not get a real action.
+    // An action takes no query parameters. A client that sends `?dry_run=true` must not get a real action.
     query_string::parse::<Value>(parts.uri.query().unwrap_or_default(), &Map::new())?;
     let text = |name| parts.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let media_type = text(header::CONTENT_TYPE).split(';').next().unwrap_or_default().trim();
     // A form on another site cannot send this type, which protects applications that authenticate by cookie.
-    if !text(header::CONTENT_TYPE).split(';').take(1).all(|name| name.trim().eq_ignore_ascii_case("application/json")) {
+    if !media_type.eq_ignore_ascii_case("application/json") {
         return Err(Problem::new(Kind::WRONG_MEDIA_TYPE, "expected the header `Content-Type: application/json`"));
     }
     let too_large = || Problem::new(Kind::TOO_LARGE, format!("the limit for a body is {MAX_BODY} bytes"));

@@ -10,14 +10,19 @@ use serde::Serialize;
 
 pub(crate) const CONTENT_TYPE: &str = "application/problem+json";
 
-/// A kind of problem: its status, the last part of its `type`, and its title.
+/// A kind of problem.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Kind(pub(crate) StatusCode, pub(crate) &'static str, pub(crate) &'static str);
+pub(crate) struct Kind {
+    pub(crate) status: StatusCode,
+    /// The last part of the problem's `type`.
+    slug: &'static str,
+    pub(crate) title: &'static str,
+}
 
 macro_rules! kinds {
     ($($name:ident: $status:ident, $slug:literal, $title:literal;)*) => {
         impl Kind {
-            $(pub(crate) const $name: Kind = Kind(StatusCode::$status, $slug, $title);)*
+            $(pub(crate) const $name: Kind = Kind { status: StatusCode::$status, slug: $slug, title: $title };)*
             pub(crate) const ALL: &[Kind] = &[$(Kind::$name),*];
         }
     };
@@ -49,7 +54,7 @@ kinds! {
 
 impl Kind {
     pub(crate) fn uri(self) -> String {
-        format!("urn:typed-sagas:problem:{}", self.1)
+        format!("urn:typed-sagas:problem:{}", self.slug)
     }
 }
 
@@ -73,7 +78,13 @@ pub(crate) struct Problem {
 
 impl Problem {
     pub(crate) fn new(kind: Kind, detail: impl ToString) -> Problem {
-        Problem { uri: kind.uri(), title: kind.2, status: kind.0.as_u16(), detail: detail.to_string(), run: None }
+        Problem {
+            uri: kind.uri(),
+            title: kind.title,
+            status: kind.status.as_u16(),
+            detail: detail.to_string(),
+            run: None,
+        }
     }
 
     pub(crate) fn is(&self, kind: Kind) -> bool {

@@ -19,6 +19,7 @@ pub(crate) fn parse<T: DeserializeOwned>(query: &str, parameters: &Map<String, V
             let known = Vec::from_iter(parameters.keys().map(String::as_str)).join(", ");
             return Err(malformed(format!("unknown parameter `{name}`: expected one of [{known}]")));
         };
+        // A text that does not parse stays a string, so that deserializing `T` reports the error.
         let value = match schema["type"].as_str() {
             Some("integer") => text.parse::<u64>().map_or_else(|_| text.as_str().into(), Value::from),
             Some("boolean") => text.parse::<bool>().map_or_else(|_| text.as_str().into(), Value::from),
@@ -33,13 +34,18 @@ pub(crate) fn parse<T: DeserializeOwned>(query: &str, parameters: &Map<String, V
             return Err(malformed(format!("the parameter `{name}` is given more than once")));
         }
     }
-    serde_json::from_value(Value::Object(values.clone())).map_err(|error| {
-        // serde's message does not name the field, so find one that fails by itself in the same way.
-        let fails_alone = |(name, value): &(String, Value)| {
-            let alone = Map::from_iter([(name.clone(), value.clone())]);
-            serde_json::from_value::<T>(alone.into()).is_err_and(|other| other.to_string() == error.to_string())
-        };
-        let name = values.into_iter().find(fails_alone).map_or_else(String::new, |(name, _)| format!("`{name}`: "));
-        malformed(format!("{name}{error}"))
+    serde_json::from_value(Value::Object(values.clone())).map_err(|error| match culprit::<T>(values, &error) {
+        Some(name) => malformed(format!("`{name}`: {error}")),
+        None => malformed(error.to_string()),
     })
+}
+
+/// Returns the parameter that has caused an error. serde's message does not name it, so this looks for one that fails
+/// by itself in the same way.
+fn culprit<T: DeserializeOwned>(values: Map<String, Value>, error: &serde_json::Error) -> Option<String> {
+    let fails_alone = |(name, value): &(String, Value)| {
+        let alone = Map::from_iter([(name.clone(), value.clone())]);
+        serde_json::from_value::<T>(alone.into()).is_err_and(|other| other.to_string() == error.to_string())
+    };
+    values.into_iter().find(fails_alone).map(|(name, _)| name)
 }

@@ -40,6 +40,7 @@ impl fmt::Debug for Api {
     }
 }
 
+/// Admits requests: it identifies the caller, and limits its rate and its requests in progress.
 struct Gate {
     api: Api,
     limiter: DefaultKeyedRateLimiter<String>,
@@ -78,9 +79,11 @@ impl Api {
             };
         let quota = Quota::per_second(rate).allow_burst(rate.saturating_add(rate.get()));
         let gate = Arc::new(Gate { api: self, limiter: RateLimiter::keyed(quota), slots: Mutex::default() });
-        let operations = handlers::operations().into_iter();
-        operations
-            .fold(Router::new(), |router, operation| router.route(operation.path, operation.route))
+        let mut router = Router::new();
+        for operation in handlers::operations() {
+            router = router.route(operation.path, operation.route);
+        }
+        router
             .route(openapi::PATH, get(document))
             .fallback(async || Problem::new(Kind::NOT_FOUND, format!("there is no such path: see {}", openapi::PATH)))
             .method_not_allowed_fallback(async || Problem::new(Kind::WRONG_METHOD, "see the `Allow` header"))
@@ -98,6 +101,7 @@ pub fn bearer_token(request: &Parts) -> Option<&str> {
 async fn admit(State(gate): State<Arc<Gate>>, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     let mut response = match gate.operator(&parts) {
+        // The slot is held until the handler has returned.
         Ok((operator, _slot)) => {
             parts.extensions.insert(operator);
             next.run(Request::from_parts(parts, body)).await

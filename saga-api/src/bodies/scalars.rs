@@ -96,6 +96,8 @@ scalar!(
     ReviewNumber(u32), { "type": "integer", "minimum": 0, "maximum": u32::MAX },
     from |number: f64| integer(number, u32::MAX), expected "the number of a review"
 );
+
+// The position of the last item on a page: its time, its run, and its review number (0 in a list of runs).
 scalar!(
     Cursor((Timestamp, RunId, u32)), { "type": "string", "pattern": "^[0-9a-f]{56}$", "minLength": 56, "maxLength": 56 },
     from |text: String| cursor(&text), expected "the value of `next` from the previous page",

@@ -105,11 +105,16 @@ pub(super) async fn add_effects(
     let effects = match call.operator.effect_tree(run).await {
         Err(error @ ClientError::Store(_)) => return Err(error.into()),
         // A run with an unreadable journal can still be cancelled or abandoned.
-        effects => effects.inspect_err(|error| plan.effects_unknown = Some(error.to_string())),
+        Err(error) => {
+            plan.effects_unknown = Some(error.to_string());
+            return Ok(());
+        }
+        Ok(effects) => effects,
     };
-    for effect in effects.unwrap_or_default() {
+    for effect in effects {
+        let Some(fate) = fate(&effect) else { continue };
         let amount = effect.amount.as_ref().map(Money::from);
-        plan.effects.extend(fate(&effect).map(|fate| PlannedEffect { step: effect.planned.step, fate, amount }));
+        plan.effects.push(PlannedEffect { step: effect.planned.step, fate, amount });
     }
     Ok(())
 }

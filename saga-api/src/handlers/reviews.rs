@@ -22,8 +22,12 @@ pub(super) async fn list(call: Call, parameters: ReviewParameters) -> Result<Rev
     let settled = settled.unwrap_or_default();
     let reason = reason.map(|reason| reason.0);
     let filter = ReviewFilter { settled, run: None, saga, owner, reason, assignee };
-    let mut query = tenant.into_iter().fold(filter.into(), ReviewQuery::tenant);
-    (query.step, query.code) = (step, code);
+    let mut query = ReviewQuery::from(filter);
+    if let Some(tenant) = tenant {
+        query = query.tenant(tenant);
+    }
+    query.step = step;
+    query.code = code;
     query.after = cursor.map(|cursor| cursor.0);
     let limit = PageSize::or_default(limit);
     let mut views = call.operator.query_reviews(query, Page::first(limit + 1)).await?;
@@ -78,12 +82,14 @@ pub(super) async fn answer(call: Call, body: Answer) -> Result<ActionResult, Pro
 pub(super) async fn decide(call: Call, body: Decide) -> Result<ActionResult, Problem> {
     let unknown = || Problem::new(Kind::NOT_FOUND, "there is no such decision: see the review's `offers`");
     let PlainDecision(decision) = PlainDecision::named(call.text("decision")).ok_or_else(unknown)?;
-    make(&call, decision, body.common(), wait_or_default(body.wait.as_ref())).await
+    make_decision(&call, decision, body.common(), wait_or_default(body.wait.as_ref())).await
 }
 
 pub(super) async fn mark_applied(call: Call, body: MarkApplied) -> Result<ActionResult, Problem> {
     let decision = Decision::MarkApplied { output: Payload::from_bytes(body.output.0.get().as_bytes()) };
-    make(&call, decision, body.common(), wait_or_default(body.wait.as_ref())).await.map_err(Problem::about_output)
+    make_decision(&call, decision, body.common(), wait_or_default(body.wait.as_ref()))
+        .await
+        .map_err(Problem::about_output)
 }
 
 /// Unlike the other decisions, this does not wait for a worker, because the review may leave the caller's access.
@@ -125,7 +131,12 @@ fn proposal_time(view: &ReviewView, given: Timestamp) -> Timestamp {
     open.filter(|at| at.0 - at.0 % 1_000 == given.0).unwrap_or(given)
 }
 
-async fn make(call: &Call, decision: Decision, common: Common, wait: Duration) -> Result<ActionResult, Problem> {
+async fn make_decision(
+    call: &Call,
+    decision: Decision,
+    common: Common,
+    wait: Duration,
+) -> Result<ActionResult, Problem> {
     let view = find(call).await?;
     let kind = decision.action();
     let action = OperatorAction::Decide { run: view.run, review: view.review, decision, seen: None };
@@ -174,7 +185,9 @@ async fn replay_decision(
     wait: Duration,
 ) -> Result<Option<ActionResult>, Problem> {
     let Some(first) = replay(call, common).await? else { return Ok(None) };
-    let (mut result, _) = performed(Some(first.decision.map_or(run, |(run, ..)| run)), first.outcome, true);
+    // The first request may have gone to an earlier turn of an endless saga.
+    let run = first.decision.map_or(run, |(decided_run, ..)| decided_run);
+    let (mut result, _) = performed(Some(run), first.outcome, true);
     if let Some(decision) = first.decision {
         result.result = wait_for_worker(call, decision, wait).await?;
     }
