@@ -1,21 +1,22 @@
 //! Chooses the runs of a claim when more are due than it can take.
 //!
-//! The due runs of each definition, [`Stage`] and priority form a lane. Lanes share claims by weighted fair queueing, so
-//! none starves, and tenants take turns within a lane. A [`Backlog`] remembers which queues have due runs. A claim
-//! therefore reads only the runs that became due since the previous one, and never visits a tenant that has only timers.
+//! A *claim* is a worker's request to lease due runs. A *queue* holds one tenant's due runs of one definition,
+//! [`Stage`] and priority, and the queues that differ only in their tenant form a *group*. A *share* is the part of a
+//! claim that one queue gets. A group's *turn* is a virtual time, which advances with each run that it gets.
 //!
-//! A *claim* is a worker's request to lease due runs. A *queue* holds one tenant's runs of a lane, and a *share* is the
-//! part of a claim that one queue gets. A lane's *turn* is a virtual time, which advances with each run that it gets.
+//! Groups share claims by weighted fair queueing, so none starves, and the tenants of a group are served round-robin. A
+//! [`Backlog`] remembers which queues have due runs. A claim therefore reads only the runs that became due since the
+//! previous one, and never visits a tenant that has only timers.
 
-mod lane;
 mod priority;
+mod queue_group;
 mod queues;
 mod reader;
 
 pub use priority::{PRIORITY_KIND, PRIORITY_SQL, priority_in};
 pub use queues::{DueRun, Position, Queues, Scan, Share, Stage, Taken};
 
-use self::lane::{Lane, Rank};
+use self::queue_group::{Extent, QueueGroup, Rank};
 use self::reader::{Pass, Reader};
 use crate::{Claim, Claimed, DefinitionRow};
 use saga_model::run::Timestamp;
@@ -43,14 +44,14 @@ pub struct Backlog {
 struct State {
     /// The definitions that have due runs.
     definitions: HashMap<DefinitionRow, Known>,
-    /// The turn of the lane that was served last.
+    /// The turn of the group that was served last.
     clock: u64,
 }
 
 #[derive(Debug, Default)]
 struct Known {
     reader: Reader,
-    lanes: BTreeMap<Rank, Lane>,
+    groups: BTreeMap<Rank, QueueGroup>,
 }
 
 impl Backlog {
@@ -130,6 +131,65 @@ impl Tally<'_> {
     }
 }
 
+/// A group that a claim may take runs from.
+struct Candidate<'a> {
+    definition: &'a DefinitionRow,
+    rank: Rank,
+    group: &'a mut QueueGroup,
+}
+
+/// The shares that are planned so far, by tenant. A tenant has at most one for each group.
+type SharesByTenant = BTreeMap<String, Vec<Share>>;
+
+impl Candidate<'_> {
+    /// Returns whether the share is for one of this group's queues.
+    fn owns(&self, share: &Share) -> bool {
+        Rank::of(share) == self.rank && share.definition == *self.definition
+    }
+
+    /// Returns the next queue, in round-robin order, that may have a run left and whose tenant is below its limit.
+    fn next_queue(&self, shares: &SharesByTenant, taken: &Tally<'_>) -> Option<(String, Extent)> {
+        for (tenant, extent) in self.group.in_turn() {
+            let planned = shares.get(tenant).map_or(&[][..], Vec::as_slice);
+            // Only the ends of a queue are known, not its length. If they are equal, it has a single run.
+            let has_single_run = extent.first == extent.last;
+            if has_single_run && planned.iter().any(|share| self.owns(share)) {
+                continue;
+            }
+            let planned_runs: usize = planned.iter().map(|share| share.limit as usize).sum();
+            if taken.tenant_has_room(tenant, planned_runs) {
+                return Some((tenant.clone(), *extent));
+            }
+        }
+        None
+    }
+
+    /// Adds one run to the share of the tenant's queue in this group.
+    fn plan_one_run(&self, shares: &mut SharesByTenant, tenant: &str, extent: Extent) {
+        let planned = shares.entry(tenant.to_owned()).or_default();
+        match planned.iter_mut().find(|share| self.owns(share)) {
+            Some(share) => share.limit += 1,
+            None => planned.push(Share {
+                definition: self.definition.clone(),
+                tenant: tenant.to_owned(),
+                stage: self.rank.stage,
+                priority: self.rank.priority,
+                first: extent.first,
+                last: extent.last,
+                limit: 1,
+            }),
+        }
+    }
+}
+
+/// Returns the index of the group that is served next.
+fn earliest_turn(candidates: &[Candidate<'_>]) -> Option<usize> {
+    (0..candidates.len()).min_by_key(|index| {
+        let group = &candidates[*index].group;
+        (group.turn, group.opened)
+    })
+}
+
 impl State {
     /// Adds the due runs of these definitions that may be unknown.
     async fn read<Q: Queues>(
@@ -159,11 +219,14 @@ impl State {
                     continue;
                 }
                 let known = self.definitions.entry(definition.clone()).or_default();
-                unread.extend(known.reader.record(pass, &runs, now, lookback).then_some((definition, pass)));
+                let has_next_page = known.reader.record(pass, &runs, now, lookback);
+                if has_next_page {
+                    unread.push((definition, pass));
+                }
                 for DueRun { position, tenant, stage, priority } in runs {
                     let rank = Rank { stage, priority };
-                    let new = || Lane::new(self.clock + rank.cost(), position, claim.after.clone());
-                    known.lanes.entry(rank).or_insert_with(new).add(tenant, position);
+                    let new = || QueueGroup::new(self.clock + rank.cost(), position, claim.after.clone());
+                    known.groups.entry(rank).or_insert_with(new).add(tenant, position);
                 }
             }
         }
@@ -173,13 +236,13 @@ impl State {
     /// Leases known runs until the claim is full, or none is left that it may take.
     async fn serve<Q: Queues>(&mut self, queues: &mut Q, taken: &mut Tally<'_>) -> Result<(), Q::Error> {
         let claim = taken.claim;
-        let mut lanes = self.lanes(claim);
-        if lanes.is_empty() {
+        let mut candidates = self.candidates(claim);
+        if candidates.is_empty() {
             return Ok(());
         }
-        // The caller has one cursor, which can follow only one lane.
-        if let [(.., only)] = &mut lanes[..] {
-            only.after.clone_from(&claim.after);
+        // The caller has one cursor, which can follow only one group.
+        if let [only] = &mut candidates[..] {
+            only.group.after.clone_from(&claim.after);
         }
         if claim.limits.counts_leases() && taken.leased.is_none() {
             taken.leased = Some(queues.leased().await?);
@@ -191,10 +254,12 @@ impl State {
             }
             for (share, found) in shares.iter().zip(queues.lease(&shares).await?) {
                 // A share that got fewer runs than it asked for has emptied its queue, which `None` stands for.
-                let reached =
-                    found.last().filter(|_| found.len() >= share.limit as usize).map(|(position, _)| *position);
+                let is_filled = found.len() >= share.limit as usize;
+                let reached = if is_filled { found.last().map(|(position, _)| *position) } else { None };
                 self.advance(share, reached);
-                found.into_iter().filter_map(|(_, run)| run).for_each(|run| taken.add(run));
+                for run in found.into_iter().filter_map(|(_, run)| run) {
+                    taken.add(run);
+                }
             }
         }
         // All rounds are used up, as when other workers have emptied the known queues. Forget these definitions, so
@@ -203,68 +268,57 @@ impl State {
         Ok(())
     }
 
-    fn lanes(&mut self, claim: &Claim) -> Vec<(&DefinitionRow, Rank, &mut Lane)> {
-        let wanted = self.definitions.iter_mut().filter(|(definition, _)| claim.definitions.contains(definition));
-        let lanes = wanted
-            .flat_map(|(definition, known)| known.lanes.iter_mut().map(move |(rank, lane)| (definition, *rank, lane)));
-        lanes.collect()
+    /// Returns the groups of the claim's definitions.
+    fn candidates(&mut self, claim: &Claim) -> Vec<Candidate<'_>> {
+        let mut candidates = Vec::new();
+        for (definition, known) in &mut self.definitions {
+            if !claim.definitions.contains(definition) {
+                continue;
+            }
+            for (rank, group) in &mut known.groups {
+                candidates.push(Candidate { definition, rank: *rank, group });
+            }
+        }
+        candidates
     }
 
-    /// Divides the rest of a claim among the queues, one run at a time.
+    /// Divides the rest of a claim among the queues. Each run goes to the group with the earliest turn.
     fn plan(&mut self, taken: &Tally<'_>) -> Vec<Share> {
         let mut clock = self.clock;
-        let mut lanes = self.lanes(taken.claim);
-        // A lane falls behind the clock while it cannot be served, as when its tenants are at their limits. Move it up
+        let mut candidates = self.candidates(taken.claim);
+        // A group falls behind the clock while it cannot be served, as when its tenants are at their limits. Move it up
         // to the clock, or it would get every run until it had caught up.
-        lanes.iter_mut().for_each(|(.., lane)| lane.turn = lane.turn.max(clock));
-        // The shares by tenant. A tenant has one for each of its lanes.
-        let (mut shares, mut room) = (BTreeMap::<String, Vec<Share>>::new(), taken.room());
+        for candidate in &mut candidates {
+            candidate.group.turn = candidate.group.turn.max(clock);
+        }
+        let mut shares = SharesByTenant::new();
+        let mut room = taken.room();
         while room > 0
-            && let Some(next) = (0..lanes.len()).min_by_key(|index| (lanes[*index].2.turn, lanes[*index].2.opened))
+            && let Some(index) = earliest_turn(&candidates)
         {
-            // The lane with the earliest turn gets one run, from its next tenant that has a run left and is below its
-            // limit. A lane without such a tenant drops out of this plan.
-            let (definition, rank, lane) = &mut lanes[next];
-            let is_own = |share: &Share| Rank::of(share) == *rank && share.definition == **definition;
-            let chosen = lane.in_turn().find(|(tenant, extent)| {
-                let planned = shares.get(*tenant).map_or(&[][..], Vec::as_slice);
-                let is_used_up = extent.first == extent.last && planned.iter().any(is_own);
-                !is_used_up && taken.tenant_has_room(tenant, planned.iter().map(|share| share.limit as usize).sum())
-            });
-            let Some((tenant, extent)) = chosen.map(|(tenant, extent)| (tenant.clone(), *extent)) else {
-                lanes.swap_remove(next);
+            let candidate = &mut candidates[index];
+            let Some((tenant, extent)) = candidate.next_queue(&shares, taken) else {
+                // None of the group's tenants can get another run, so the group drops out of this plan.
+                candidates.swap_remove(index);
                 continue;
             };
-            let planned = shares.entry(tenant.clone()).or_default();
-            match planned.iter_mut().find(|share| is_own(share)) {
-                Some(share) => share.limit += 1,
-                None => {
-                    let (definition, tenant) = (definition.clone(), tenant.clone());
-                    planned.push(Share {
-                        definition,
-                        tenant,
-                        stage: rank.stage,
-                        priority: rank.priority,
-                        first: extent.first,
-                        last: extent.last,
-                        limit: 1,
-                    });
-                }
-            }
-            // Charge the lane for the run. A higher cost delays its next turn more.
-            (clock, lane.after, room) = (lane.turn, tenant, room - 1);
-            lane.turn += rank.cost();
+            candidate.plan_one_run(&mut shares, &tenant, extent);
+            room -= 1;
+            clock = candidate.group.turn;
+            candidate.group.after = tenant;
+            // Charge the group for the run. A higher cost delays its next turn more.
+            candidate.group.turn += candidate.rank.cost();
         }
         self.clock = clock;
         shares.into_values().flatten().collect()
     }
 
-    /// Records how far a share was served, and forgets the lanes and definitions that are empty.
+    /// Records how far a share was served, and forgets the groups and definitions that are empty.
     fn advance(&mut self, share: &Share, reached: Option<Position>) {
         let Some(known) = self.definitions.get_mut(&share.definition) else { return };
-        known.lanes.entry(Rank::of(share)).and_modify(|lane| lane.advance(&share.tenant, reached));
-        known.lanes.retain(|_, lane| !lane.is_empty());
-        if known.lanes.is_empty() {
+        known.groups.entry(Rank::of(share)).and_modify(|group| group.advance(&share.tenant, reached));
+        known.groups.retain(|_, group| !group.is_empty());
+        if known.groups.is_empty() {
             self.definitions.remove(&share.definition);
         }
     }

@@ -14,7 +14,7 @@ pub const PRIORITY_SQL: &str = "CASE WHEN r.priority = 'high' OR r.priority = 'l
 
 /// Returns the priority that an entry with this kind and step sets, if any.
 pub fn priority_in(kind: &str, step: Option<&str>) -> Option<Priority> {
-    step.filter(|_| kind == PRIORITY_KIND).and_then(Priority::named)
+    if kind == PRIORITY_KIND { step.and_then(Priority::named) } else { None }
 }
 
 impl NewRun {

@@ -59,14 +59,18 @@ impl Reader {
     /// Records the result of a scan, and returns whether the claim should read the next page of that pass. The next
     /// claim reads the last `lookback` again.
     pub(super) fn record(&mut self, pass: Pass, runs: &[DueRun], now: Timestamp, lookback: Duration) -> bool {
-        let next_page = runs.last().filter(|_| runs.len() >= pass.page() as usize).map(|run| run.position);
+        let is_full_page = runs.len() >= pass.page() as usize;
+        let next_page = if is_full_page { runs.last().map(|run| run.position) } else { None };
         // Schedule the next page of the second pass: after each of its own pages, and after the very first scan.
         if pass == Pass::Second || self.second_at.is_none() {
             let read = u32::try_from(runs.len()).unwrap_or(u32::MAX).min(Pass::Second.page());
             self.second_at = Some(if runs.len() <= FEW { now } else { now.plus(PAUSE_PER_RUN * read) });
         }
         match pass {
-            Pass::First => self.first = next_page.or(Some((now.minus(lookback).max(Timestamp(0)), RunId(Uuid::nil())))),
+            Pass::First => {
+                let lookback_start = (now.minus(lookback).max(Timestamp(0)), RunId(Uuid::nil()));
+                self.first = Some(next_page.unwrap_or(lookback_start));
+            }
             Pass::Second => self.second = next_page,
         }
         self.read_at = Some(now);

@@ -1,7 +1,7 @@
-//! A lane: the due runs of one definition, stage and priority, as one queue per tenant.
+//! A queue group: the due runs of one definition, stage and priority, as one queue per tenant.
 //!
-//! A lane's *turn* is a virtual time. Each claimed run adds the lane's cost to it, and the lane with the earliest turn
-//! is served next. For example, a lane with cost 2 gets eight runs for each run of a lane with cost 16.
+//! A group's *turn* is a virtual time. Each claimed run adds the group's cost to it, and the group with the earliest
+//! turn is served next. For example, a group with cost 2 gets eight runs for each run of a group with cost 16.
 
 use super::queues::{Position, Share, Stage};
 use saga_model::run::{Priority, RunId, Timestamp};
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::ops::Bound::{Excluded, Included, Unbounded};
 use uuid::Uuid;
 
-/// What sets the lanes of one definition apart.
+/// Identifies a group among those of one definition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Rank {
     pub(super) stage: Stage,
@@ -21,7 +21,7 @@ impl Rank {
         Rank { stage: share.stage, priority: share.priority }
     }
 
-    /// Returns the virtual time that one claimed run costs its lane. A lane's share of claims is inverse to it.
+    /// Returns the virtual time that one claimed run costs its group. A group's share of claims is inverse to it.
     pub(super) fn cost(self) -> u64 {
         let stage = match self.stage {
             Stage::Unwinding => 1,
@@ -44,19 +44,19 @@ pub(super) struct Extent {
 }
 
 #[derive(Debug)]
-pub(super) struct Lane {
-    /// The virtual time of the lane's next run. The lane with the earliest goes next.
+pub(super) struct QueueGroup {
+    /// The virtual time of the group's next run. The group with the earliest goes next.
     pub(super) turn: u64,
-    /// The position of the run that opened the lane. It orders lanes with the same turn.
+    /// The position of the run that opened the group. It orders groups with the same turn.
     pub(super) opened: Position,
     /// The tenant that was served last.
     pub(super) after: String,
     queues: BTreeMap<String, Extent>,
 }
 
-impl Lane {
-    pub(super) fn new(turn: u64, opened: Position, after: String) -> Lane {
-        Lane { turn, opened, after, queues: BTreeMap::new() }
+impl QueueGroup {
+    pub(super) fn new(turn: u64, opened: Position, after: String) -> QueueGroup {
+        QueueGroup { turn, opened, after, queues: BTreeMap::new() }
     }
 
     pub(super) fn is_empty(&self) -> bool {
