@@ -36,16 +36,22 @@ pub async fn select_due<D: DueRuns>(due: &mut D, claim: &Claim, limit: usize) ->
         for (tenant, run) in oldest {
             let capacity = capacity(&tenant);
             let runs = waiting.entry(tenant).or_default();
-            runs.extend((runs.len() < capacity).then_some(run));
+            if runs.len() < capacity {
+                runs.push(run);
+            }
         }
         return Ok(in_turn(waiting, &claim.after, limit));
     }
     // More runs are due than fit. Visit each tenant at most once: from the cursor to the last tenant, and then
     // (`wrapped`) from the first one to the cursor.
-    let (mut next, mut wrapped) = (due.next_tenant(Some(&claim.after)).await?, false);
+    let mut next = due.next_tenant(Some(&claim.after)).await?;
+    let mut wrapped = false;
     while waiting.len() < limit {
         match next {
-            None if !wrapped => (next, wrapped) = (due.next_tenant(None).await?, true),
+            None if !wrapped => {
+                next = due.next_tenant(None).await?;
+                wrapped = true;
+            }
             Some(tenant) if !wrapped || tenant <= claim.after => {
                 let runs = due.oldest(Some(&tenant), capacity(&tenant)).await?;
                 // A tenant name that is not valid UTF-8 is decoded lossily. This filter prevents an endless loop.

@@ -206,7 +206,7 @@ pub struct Rows(Option<Box<dyn Any + Send>>);
 
 impl<T: Send + 'static> From<Vec<T>> for Rows {
     fn from(rows: Vec<T>) -> Rows {
-        Rows((!rows.is_empty()).then(|| Box::new(rows) as _))
+        if rows.is_empty() { Rows(None) } else { Rows(Some(Box::new(rows))) }
     }
 }
 

@@ -196,7 +196,10 @@ values! {
 /// Accepts only the form that is written, because queries compare the text.
 fn fingerprint(digits: &str) -> Option<Fingerprint> {
     let is_canonical = digits.len() == 16 && digits.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'));
-    u64::from_str_radix(digits, 16).ok().filter(|_| is_canonical).map(Fingerprint)
+    if !is_canonical {
+        return None;
+    }
+    u64::from_str_radix(digits, 16).ok().map(Fingerprint)
 }
 
 impl ToColumns for str {
@@ -225,7 +228,7 @@ impl<T: FromColumns> FromColumns for Option<T> {
     const WIDTH: usize = T::WIDTH;
 
     fn read(from: &mut Columns<'_>) -> Result<Option<T>, InvalidColumn> {
-        (!from.row.is_null(from.next)).then(|| from.get()).transpose()
+        if from.row.is_null(from.next) { Ok(None) } else { from.get::<T>().map(Some) }
     }
 }
 

@@ -21,6 +21,13 @@ pub(super) enum Action {
     Message(Uuid, MessageAction),
 }
 
+/// Whether a decision that is pending on a review prevents a change to the review's assignment.
+#[derive(Clone, Copy)]
+enum IfDecisionPending {
+    Refuse,
+    Proceed,
+}
+
 /// The outer error is a failure of the transaction; the inner one is a refusal, which is recorded.
 type Attempt<T, V> = Result<Result<V, Refused>, <T as Transaction>::Error>;
 
@@ -109,23 +116,25 @@ impl<T: Transaction> Context<'_, T> {
     }
 
     async fn change(&mut self, change: &Change) -> Attempt<T, Changed> {
-        let (by, why, at) = (self.record.actor.id.clone(), self.record.why.clone(), self.now);
+        let by = self.record.actor.id.clone();
+        let why = self.record.why.clone();
+        let at = self.now;
         match change.clone() {
             Change::Record | Change::Refuse(_) => {}
             Change::Post(post) => accept!(self.write(rules::decides(&post), Write::Post(post)).await?),
             Change::Begin(new) => accept!(self.write(None, Write::Create(*new)).await?),
             Change::Assign { run, review, to } => {
-                let assignment = accept!(self.assignment(run, review, false).await?);
+                let assignment = accept!(self.assignment(run, review, IfDecisionPending::Proceed).await?);
                 self.tx.apply(&Mutation::PutAssignment(Assignment { assignee: to, ..assignment })).await?;
             }
             Change::Propose { run, review, proposal } => {
-                let assignment = accept!(self.assignment(run, review, true).await?);
+                let assignment = accept!(self.assignment(run, review, IfDecisionPending::Refuse).await?);
                 accept!(rules::propose(run, review, assignment.proposal.as_ref()));
                 let proposal = Some(Proposal { at, ..proposal });
                 self.tx.apply(&Mutation::PutAssignment(Assignment { proposal, ..assignment })).await?;
             }
             Change::Withdraw { run, review } => {
-                let assignment = accept!(self.assignment(run, review, false).await?);
+                let assignment = accept!(self.assignment(run, review, IfDecisionPending::Proceed).await?);
                 accept!(assignment.proposal.as_ref().ok_or(Refused::NothingProposed { run, review }));
                 self.tx.apply(&Mutation::PutAssignment(Assignment { proposal: None, ..assignment })).await?;
             }
@@ -201,13 +210,15 @@ impl<T: Transaction> Context<'_, T> {
         Ok(())
     }
 
-    /// Locks the run, and returns the assignment of its review. Refuses if the review is not open. With
-    /// `must_be_undecided`, also refuses if a decision is pending.
-    async fn assignment(&mut self, run: RunId, review: u32, must_be_undecided: bool) -> Attempt<T, Assignment> {
+    /// Locks the run, and returns the assignment of its review. Refuses if the review is not open.
+    async fn assignment(&mut self, run: RunId, review: u32, if_pending: IfDecisionPending) -> Attempt<T, Assignment> {
         let (set, _) = load_set(self.tx, Touched { runs: [run].into(), ..Touched::default() }).await?;
         let standing = accept!(set.get(run)).standing();
         let listed = self.open_review(run, review).await?;
-        let pending = listed.as_ref().map(|listed| listed.review.requested.clone().filter(|_| must_be_undecided));
+        let pending = listed.as_ref().map(|listed| match if_pending {
+            IfDecisionPending::Refuse => listed.review.requested.clone(),
+            IfDecisionPending::Proceed => None,
+        });
         accept!(standing.arrange(review, pending));
         Ok(listed.map(assignment_of).ok_or(Refused::ReviewNotOpen { run, review }))
     }

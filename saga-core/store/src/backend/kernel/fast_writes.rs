@@ -13,7 +13,7 @@ use crate::{
     Append, DirectClaim, Due, InboxKind, InboxPost, LeaseAction, NewRun, RegisterChange, RelatedWrite, Write, Written,
     limits, rules,
 };
-use saga_model::run::Timestamp;
+use saga_model::run::{RunId, Timestamp};
 use std::borrow::Borrow;
 
 /// A write for the fast path. The statement only stores it: its outcome comes from the same rules as in a transaction.
@@ -150,29 +150,55 @@ pub fn fast_path_candidates(operations: &[impl Borrow<Operation>]) -> Vec<usize>
 
 /// Returns the indexes of the operations for which `fast_path` has a write that shares no run or key with another one.
 fn independent(operations: &[impl Borrow<Operation>], fast_path: impl Fn(&Operation) -> Option<&Write>) -> Vec<usize> {
-    // `simple` lists each run that a fast write touches: the operation's index, the run, and a new run's tenant and
-    // key. An append with a child has two consecutive items. `others` has what the remaining operations touch.
-    let mut simple = Vec::with_capacity(operations.len());
+    // The runs that the fast writes touch. An append with a write to another run has two consecutive items.
+    let mut targets = Vec::with_capacity(operations.len());
+    // The runs and keys that the remaining operations touch.
     let mut others = Touched::default();
     for (index, operation) in operations.iter().map(Borrow::borrow).enumerate() {
         match fast_path(operation) {
-            Some(Write::Create(new)) => simple.push((index, new.run, Some((&new.tenant, &new.key)))),
+            Some(Write::Create(new)) => targets.push(Target::new_run(index, new)),
             Some(Write::Append(append)) => {
-                simple.push((index, append.run, None));
-                simple.extend(append.relatives.iter().map(|related| match related {
-                    RelatedWrite::Begin(child) => (index, child.run, Some((&child.tenant, &child.key))),
-                    RelatedWrite::Tell(post) => (index, post.run, None),
+                targets.push(Target::existing_run(index, append.run));
+                targets.extend(append.relatives.iter().map(|related| match related {
+                    RelatedWrite::Begin(child) => Target::new_run(index, child),
+                    RelatedWrite::Tell(post) => Target::existing_run(index, post.run),
                 }));
             }
             _ => operation.touch(&mut others),
         }
     }
-    let runs = duplicates(simple.iter().map(|(_, run, _)| *run).chain(others.runs.iter().copied()));
+    let shared_runs = duplicates(targets.iter().map(|target| target.run).chain(others.runs.iter().copied()));
     let other_keys = others.keys.iter().map(|(tenant, key)| (tenant, key));
-    let keys = duplicates(simple.iter().filter_map(|(.., key)| *key).chain(other_keys));
-    let is_free = |(_, run, key): &(_, _, Option<_>)| !runs.contains(run) && key.is_none_or(|key| !keys.contains(&key));
-    let writes = simple.chunk_by(|(one, ..), (other, ..)| one == other);
-    writes.filter(|parts| parts.iter().all(is_free)).map(|parts| parts[0].0).collect()
+    let shared_keys = duplicates(targets.iter().filter_map(|target| target.key).chain(other_keys));
+    let mut indexes = Vec::new();
+    for write in targets.chunk_by(|left, right| left.operation == right.operation) {
+        let is_shared = write.iter().any(|target| {
+            shared_runs.contains(&target.run) || target.key.is_some_and(|key| shared_keys.contains(&key))
+        });
+        if !is_shared {
+            indexes.push(write[0].operation);
+        }
+    }
+    indexes
+}
+
+/// A run that a fast write touches.
+struct Target<'a> {
+    /// The index of the write's operation.
+    operation: usize,
+    run: RunId,
+    /// The tenant and the key, if the write creates the run.
+    key: Option<(&'a String, &'a String)>,
+}
+
+impl<'a> Target<'a> {
+    fn new_run(operation: usize, new: &'a NewRun) -> Target<'a> {
+        Target { operation, run: new.run, key: Some((&new.tenant, &new.key)) }
+    }
+
+    fn existing_run(operation: usize, run: RunId) -> Target<'a> {
+        Target { operation, run, key: None }
+    }
 }
 
 /// Returns the values that occur more than once.

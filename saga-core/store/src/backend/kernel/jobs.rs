@@ -64,13 +64,17 @@ pub(in crate::backend) async fn commit_in_transactions<B: Backend + ?Sized>(
     backend: &B,
     operations: Vec<Operation>,
 ) -> Result<Vec<Result<Outcome, Refused>>, StoreError> {
+    let mut results = Vec::new();
     // `remaining` is a stack. A rejected part pushes its second half first, so that the results stay in order.
-    let (mut results, mut remaining) = (Vec::new(), vec![&operations[..]]);
+    let mut remaining = vec![&operations[..]];
     while let Some(part) = remaining.pop() {
         match backend.transact(Job::new(Work::Operations(part.to_vec()))).await {
             Ok(Ok(output)) => results.extend(output.0.into_vec::<Result<Outcome, Refused>>()?),
             Ok(Err(refused)) if part.len() <= 1 => results.push(Err(refused)),
-            Ok(Err(_)) => remaining.extend([&part[part.len() / 2..], &part[..part.len() / 2]]),
+            Ok(Err(_)) => {
+                let (first_half, second_half) = part.split_at(part.len() / 2);
+                remaining.extend([second_half, first_half]);
+            }
             Err(error) if results.is_empty() => return Err(error),
             // Earlier parts are committed, so return their results. The caller retries the rest.
             Err(_) => break,
@@ -108,7 +112,8 @@ async fn write_schedule<T: Transaction>(tx: &mut T, write: &ScheduleWrite) -> Re
 async fn take_notices<T: Transaction>(tx: &mut T, backoff: Duration, limit: u32) -> Result<Vec<Notice>, T::Error> {
     let reviews: Vec<OpenReview> = load(tx, Load::DueNotices { limit, backoff }).await?;
     let now = tx.now().await?;
-    let (mut notices, mut schedules) = (Vec::new(), Vec::new());
+    let mut notices = Vec::new();
+    let mut schedules = Vec::new();
     for OpenReview { run, review, attempts, row } in reviews {
         let attempts = attempts.saturating_add(1);
         let due = Some(rules::notify_again(now, backoff, attempts));

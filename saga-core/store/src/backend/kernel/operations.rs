@@ -148,7 +148,8 @@ pub async fn execute<T: Transaction>(
     let (mut set, now) = load_set(tx, touched).await?;
     let changes: Vec<_> = operations.iter().filter_map(|operation| operation.borrow().register_change()).collect();
     let mut registers = RegisterChanges::load(tx, &changes).await?;
-    let (mut results, mut turns) = (Vec::with_capacity(operations.len()), NextTurns::default());
+    let mut results = Vec::with_capacity(operations.len());
+    let mut turns = NextTurns::default();
     let mut workers: HashMap<Duration, Vec<WorkerRow>> = HashMap::new();
     let start_in = |operation| set.with_free_key(Operation::as_write(operation)?);
     let starts = Vec::from_iter(operations.iter().map(Borrow::borrow).map(start_in));
@@ -211,8 +212,8 @@ fn quarantine_orphan(
     now: Timestamp,
 ) -> Result<Outcome, Refused> {
     let definition = &set.get(run)?.row.definition;
-    if !workers.iter().any(|worker| worker.definitions.contains(definition)) && set.definition_missing(run, grace, now)
-    {
+    let has_worker = workers.iter().any(|worker| worker.definitions.contains(definition));
+    if !has_worker && set.definition_missing(run, grace, now) {
         return Ok(Outcome::Done);
     }
     Err(Refused::Rejected(format!("run {run} no longer lacks a worker")))
@@ -263,9 +264,12 @@ pub(super) async fn load_set<T: Transaction>(
     touched: Touched,
 ) -> Result<(WorkingSet, Timestamp), T::Error> {
     let Touched { runs, keys, mut inboxes, once, mut reviews } = touched;
-    let (mut set, mut quarantined) = (WorkingSet::default(), Vec::new());
+    let mut set = WorkingSet::default();
+    let mut quarantined = Vec::new();
     for run in load::<_, LoadedRun>(tx, Load::Runs(Vec::from_iter(runs.clone()))).await? {
-        quarantined.extend(run.row.quarantined.is_some().then_some(run.row.run));
+        if run.row.quarantined.is_some() {
+            quarantined.push(run.row.run);
+        }
         set.load(run);
     }
     let now = tx.now().await?;

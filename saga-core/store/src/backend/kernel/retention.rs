@@ -3,12 +3,13 @@
 //! PostgreSQL's `saga_is_removable` and SQLite's `saga_removable_runs` repeat the rule for purges in SQL. A change to
 //! it needs a migration of both, and a case in `tests/databases/sql_purge.rs`.
 //!
-//! A *turn* is one run of an endless saga. A *family* is a run with its ancestors and descendants.
+//! A *turn* is one run of an endless saga. A *family* is a run with its ancestors and descendants. A
+//! *register* is a named value that is stored apart from the runs.
 
 use super::{Reader, key_registers, load};
 use crate::backend::{Load, Mutation, OpenReview, Query, Transaction};
 use crate::limits::LONGEST_BATCH;
-use crate::start_keys::{KEY_POLICY_REGISTER, PurgedKey, has_key};
+use crate::start_keys::{KEY_POLICY_REGISTER, KeyRegisters, PurgedKey, has_key};
 use crate::{Refused, RunRow, StoreError, StoredEntry, StoredState, recovery, rules};
 use saga_model::identity::is_keyed_run;
 use saga_model::journal::Reason;
@@ -68,47 +69,87 @@ async fn lock<T: Transaction>(tx: &mut T, candidates: &[RunId]) -> Result<Vec<Re
     Ok(locked)
 }
 
-/// Stores digests of these runs' keys, as the key policy asks.
+/// Stores digests of these runs' keys, so that the keys stay taken after the purge for as long as the key policy asks.
 ///
 /// A key from which an ID was derived stays taken under any policy. A second run with that ID would inherit the first
 /// one's `once` claims, blobs and detached runs, and services would drop its requests as duplicates.
 async fn remember_keys<T: Transaction>(tx: &mut T, mut rows: Vec<RunRow>) -> Result<(), T::Error> {
-    fn key_of(row: &RunRow) -> (&str, &str) {
-        (&row.tenant, rules::original_key(&row.key, row.run))
-    }
-    let damaged = |refused: Refused| StoreError::NotAStore(refused.to_string());
-    // Of an endless saga, the last turn has the key, and the first one has the derived ID.
-    rows.retain(|row| has_key(row.run, &row.key) && (is_keyed_run(row.run) || key_of(row).1 == row.key));
-    let keys = Vec::from_iter(rows.iter().map(key_of));
+    rows.retain(stands_for_its_key);
+    let keys = Vec::from_iter(rows.iter().map(tenant_and_key));
     let stored = key_registers(tx, keys).await?;
     let period = stored.policy().map_err(damaged)?.remember_for;
-    rows.retain(|row| is_keyed_run(row.run) || !period.is_zero());
+    if period.is_zero() {
+        // The policy remembers no keys, which leaves those from which an ID was derived.
+        rows.retain(|row| is_keyed_run(row.run));
+    }
     if rows.is_empty() {
         return Ok(());
     }
+
+    // The key of a child is not remembered.
     let maybe_children = Vec::from_iter(rows.iter().filter(may_be_child).map(|row| row.run));
     let parents = read_parents(tx, &maybe_children).await?;
-    let until = tx.now().await?.plus(period);
     rows.retain(|row| !parents.contains_key(&row.run));
-    // A permanent digest comes last, and so replaces that of a later turn.
-    rows.sort_by_key(|row| is_keyed_run(row.run));
-    // Write one register for each key, unless it already has a permanent one (without `until`).
-    let mut values = BTreeMap::new();
-    for row in &rows {
-        let name = PurgedKey::register(&row.tenant, key_of(row).1);
-        if stored.get::<PurgedKey>(&name).map_err(damaged)?.is_none_or(|old| old.until.is_some()) {
-            let purged = PurgedKey { run: row.run, until: if is_keyed_run(row.run) { None } else { Some(until) } };
-            values.insert(name, serde_json::json!(purged).to_string());
-        }
-    }
-    // Running clients keep deriving IDs if a restore has lost the policy. Without one, no start would see the digests.
+
+    let until = tx.now().await?.plus(period);
+    let mut values = digest_registers(rows, &stored, until).map_err(damaged)?;
+    // A start looks for digests only if the store has a key policy. A restore may have lost the policy while running
+    // clients keep deriving IDs, so store an empty one.
     if !stored.0.contains_key(KEY_POLICY_REGISTER) {
         values.insert(KEY_POLICY_REGISTER.to_owned(), "{}".to_owned());
     }
+
     // `ChangeRegisters` cannot replace a value, so delete the old registers first.
     let delete = Vec::from_iter(stored.0.into_iter().filter(|(name, _)| values.contains_key(name)));
     tx.apply(&Mutation::ChangeRegisters { add: Vec::new(), delete }).await?;
     tx.apply(&Mutation::ChangeRegisters { add: Vec::from_iter(values), delete: Vec::new() }).await.map(drop)
+}
+
+/// Returns whether deleting this run may leave a digest of its key.
+///
+/// The turns of an endless saga pass one key on. Only two of them count: the last turn, which still holds the key, and
+/// the first, if its ID was derived from the key.
+fn stands_for_its_key(row: &RunRow) -> bool {
+    if !has_key(row.run, &row.key) {
+        return false;
+    }
+    is_keyed_run(row.run) || rules::original_key(&row.key, row.run) == row.key
+}
+
+/// Returns the tenant and the key that the run was started with.
+fn tenant_and_key(row: &RunRow) -> (&str, &str) {
+    (&row.tenant, rules::original_key(&row.key, row.run))
+}
+
+/// Returns the name and value of the register to write for each key, unless `stored` has a permanent digest of it.
+///
+/// A new digest is permanent if the run's ID was derived from the key, and otherwise expires at `until`.
+fn digest_registers(
+    mut rows: Vec<RunRow>,
+    stored: &KeyRegisters,
+    until: Timestamp,
+) -> Result<BTreeMap<String, String>, Refused> {
+    // The first and the last turn of an endless saga may be purged together, and share a register. Sort the runs with
+    // derived IDs last, so that the permanent digest replaces the one that expires.
+    rows.sort_by_key(|row| is_keyed_run(row.run));
+    let mut values = BTreeMap::new();
+    for row in &rows {
+        let (tenant, key) = tenant_and_key(row);
+        let name = PurgedKey::register(tenant, key);
+        let has_permanent_digest = stored.get::<PurgedKey>(&name)?.is_some_and(|old| old.until.is_none());
+        if has_permanent_digest {
+            continue;
+        }
+        let until = if is_keyed_run(row.run) { None } else { Some(until) };
+        let purged = PurgedKey { run: row.run, until };
+        values.insert(name, serde_json::json!(purged).to_string());
+    }
+    Ok(values)
+}
+
+/// Returns the error for a key register that cannot be deserialized.
+fn damaged(refused: Refused) -> StoreError {
+    StoreError::NotAStore(refused.to_string())
 }
 
 /// Returns whether the key starts with a run ID and a colon, as those of children and detached runs do.
@@ -155,7 +196,8 @@ async fn removable<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<Vec<Re
     needed.extend(in_open_recovery(reader, ended).await?);
     needed.extend(in_open_families(reader, ended).await?);
     needed.extend(holding_answers(reader, ended, &open_turn_of).await?);
-    Ok(runs.into_iter().filter(|run| !needed.contains(run)).map(|run| (run, open_turn_of.get(&run).copied())).collect())
+    let unneeded = runs.into_iter().filter(|run| !needed.contains(run));
+    Ok(unneeded.map(|run| (run, open_turn_of.get(&run).copied())).collect())
 }
 
 /// Returns the runs in `ended` that an open recovery may list as unguarded.
@@ -215,15 +257,21 @@ async fn read_parents<R: Reader>(reader: &mut R, runs: &[RunId]) -> Result<HashM
     // Small chunks, because a first entry holds the run's input.
     for chunk in runs.chunks(100) {
         let journals: Vec<Vec<StoredEntry>> = reader.rows(Query::Journals { runs: chunk.to_vec(), limit: 1 }).await?;
-        parents
-            .extend(chunk.iter().zip(journals).filter_map(|(run, journal)| Some((*run, parent_in(journal.first()?)?))));
+        for (run, journal) in chunk.iter().zip(journals) {
+            if let Some(parent) = journal.first().and_then(parent_in) {
+                parents.insert(*run, parent);
+            }
+        }
     }
     Ok(parents)
 }
 
 /// Finds the parent's ID by text search. A payload cannot match, because its quotes are escaped.
 fn parent_in(first: &StoredEntry) -> Option<RunId> {
-    String::from_utf8_lossy(&first.body).split_once(r#""parent":{"run":""#)?.1.split('"').next()?.parse().ok()
+    let body = String::from_utf8_lossy(&first.body);
+    let (_, rest) = body.split_once(r#""parent":{"run":""#)?;
+    let id = rest.split('"').next()?;
+    id.parse().ok()
 }
 
 /// Maps each ended turn of an endless saga to the open turn that has its key, if there is one.
