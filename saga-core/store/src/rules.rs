@@ -113,7 +113,9 @@ impl Standing {
     /// Otherwise it holds the author and time of the pending decision.
     pub fn decision(&self, review: u32, pending: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {
         self.open()?;
-        self.arrange(review, pending.filter(|_| review != QUARANTINE_REVIEW))
+        // The quarantine review is decided through `decide_aside`, so here it counts as not open.
+        let pending = if review == QUARANTINE_REVIEW { None } else { pending };
+        self.arrange(review, pending)
     }
 
     /// Refuses with `WrongLength` unless the journal still has the length that an operator saw when deciding.
@@ -201,7 +203,10 @@ pub fn begun(written: Written) -> Result<(), Refused> {
 /// performed only once, and a repeated request gets the recorded result.
 pub fn done_once(record: &AuditRecord) -> Option<AuditFilter> {
     let is_item = record.batch.is_some() && record.run.is_some();
-    is_item.then(|| AuditFilter { run: record.run, batch: record.batch, ..AuditFilter::default() })
+    if !is_item {
+        return None;
+    }
+    Some(AuditFilter { run: record.run, batch: record.batch, ..AuditFilter::default() })
 }
 
 /// Adds the number of purged runs, and the first 100 IDs, to an audit record.
@@ -315,7 +320,10 @@ pub fn retired_key(key: &str, run: RunId) -> String {
 
 /// Returns the key that a run was started with, even if it has since been retired.
 pub fn original_key(key: &str, run: RunId) -> &str {
-    key.rsplit_once('#').filter(|(_, suffix)| suffix.parse() == Ok(run)).map_or(key, |(key, _)| key)
+    match key.rsplit_once('#') {
+        Some((original, suffix)) if suffix.parse() == Ok(run) => original,
+        _ => key,
+    }
 }
 
 /// Caps a page size at [`LONGEST_BATCH`].
@@ -350,8 +358,8 @@ pub fn set_aside_review(run: RunId, saga: &str, owner: &str, reason: Reason, cau
 }
 
 /// Returns whether an append shows that a quarantined run works again, which settles its review. The append must
-/// suspend the run, or have an entry other than `attempt_lost` and `attempt_started`. A retry that crashes again writes
-/// only those two, so the review stays open.
+/// suspend the run, or have an entry other than `attempt_lost`, `taken_over` and `attempt_started`. A retry that
+/// crashes again writes only those, so the review stays open.
 pub fn is_progress(append: &Append) -> bool {
     let suspends = matches!(append.then, LeaseAction::Release(Due::At(_) | Due::Never));
     suspends

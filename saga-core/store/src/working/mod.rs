@@ -242,7 +242,7 @@ impl WorkingSet {
     pub(crate) fn with_free_key<'w>(&self, write: &'w Write) -> Option<&'w NewRun> {
         let Write::Create(new) = write else { return None };
         let is_free = || !self.table.keys.contains_key(&(new.tenant.clone(), new.key.clone()));
-        (start_keys::has_key(new.run, &new.key) && is_free()).then_some(new)
+        if start_keys::has_key(new.run, &new.key) && is_free() { Some(new) } else { None }
     }
 
     /// Applies one write.
@@ -261,19 +261,23 @@ impl WorkingSet {
         // Note each run's last inbox number, to deliver only newer items. `None` means that the run does not exist yet.
         let before: BTreeMap<RunId, Option<u64>> = claim.runs.iter().map(inbox_last).collect();
         let written = self.write(write, now)?;
-        let (mut deliveries, mut taken) = (Vec::new(), 0);
+        let mut deliveries = Vec::new();
+        let mut taken = 0;
         for (run, inbox_last) in before {
             let may_take = self.table.runs.get(&run).is_some_and(|record| claim.may_take(&record.row, now));
-            let lease = || self.table.lease(run, &claim.worker, claim.lease, now);
-            let claimed = (may_take && taken < claim.capacity).then(lease).flatten();
+            let has_capacity = taken < claim.capacity;
+            let claimed =
+                if may_take && has_capacity { self.table.lease(run, &claim.worker, claim.lease, now) } else { None };
             taken += usize::from(claimed.is_some());
-            let record = self.table.runs.get(&run).filter(|record| record.row.worker.as_ref() == Some(&claim.worker));
-            deliveries.extend(record.map(|record| Delivery {
-                run,
-                claimed,
-                journal: if inbox_last.is_none() { record.journal.clone() } else { Vec::new() },
-                items: record.inbox.unconsumed_after(inbox_last.unwrap_or(0)).map(|item| item.stored.clone()).collect(),
-            }));
+            // Deliver to a run that this worker holds, whether it was leased just now or earlier.
+            let Some(record) = self.table.runs.get(&run) else { continue };
+            if record.row.worker.as_ref() != Some(&claim.worker) {
+                continue;
+            }
+            let journal = if inbox_last.is_none() { record.journal.clone() } else { Vec::new() };
+            let new_items = record.inbox.unconsumed_after(inbox_last.unwrap_or(0));
+            let items = new_items.map(|item| item.stored.clone()).collect();
+            deliveries.push(Delivery { run, claimed, journal, items });
         }
         Ok((written, deliveries))
     }
@@ -310,9 +314,9 @@ impl WorkingSet {
     /// must give the ended turn its [`rules::retired_key`], store these changes, and move the signals, in that order.
     pub fn end_turn(&mut self, append: Append, next: NewRun, now: Timestamp) -> Result<(Written, Changes), Refused> {
         let ended = &self.table.runs.get(&append.run).ok_or(Refused::NoSuchRun(append.run))?.row;
-        let mut own = WorkingSet::default();
-        own.write(Write::Create(NewRun { key: ended.key.clone(), ..next }), now.max(ended.updated))?;
-        let mut changes = own.changes();
+        let mut next_turn = WorkingSet::default();
+        next_turn.write(Write::Create(NewRun { key: ended.key.clone(), ..next }), now.max(ended.updated))?;
+        let mut changes = next_turn.changes();
         changes.created.iter_mut().for_each(|next| next.row.inbox_last = ended.inbox_last);
         Ok((self.write(Write::Append(append), now)?, changes))
     }

@@ -41,7 +41,8 @@ impl RunTable {
         if self.runs.contains_key(&new.run) {
             return Err(rules::identity_taken(new.run));
         }
-        let (run, at) = (new.run, rules::stamp(now, Timestamp(0)));
+        let run = new.run;
+        let at = rules::stamp(now, Timestamp(0));
         let then = if new.then == LeaseAction::Keep { LeaseAction::Release(Due::Now) } else { new.then };
         let ended = new.head.state.is_terminal();
         let (worker, fence, due) = match (new.claim, rules::ownership(new.head.state, then, now, false)) {
@@ -79,24 +80,29 @@ impl RunTable {
         Ok(Written::Created { at })
     }
 
-    fn append(&mut self, append: Append, now: Timestamp) -> Result<Written, Refused> {
+    /// Makes all checks of an append. They come before any change, because a refusal must leave the table unchanged.
+    fn check_append(&self, append: &Append) -> Result<(), Refused> {
         let run = append.run;
         let record = self.runs.get(&run).ok_or(Refused::NoSuchRun(run))?;
-        // Make all checks first, because a refusal must leave the table unchanged.
-        record.standing().append(&append)?;
+        record.standing().append(append)?;
         for change in &append.reviews {
             if let ReviewChange::Open(review) = change {
                 rules::open_review(run, review.review, self.reviews.contains_key(&(run, review.review)))?;
             }
         }
         for related in &append.relatives {
-            if let RelatedWrite::Begin(child) = related
-                && (self.keys.contains_key(&(child.tenant.clone(), child.key.clone()))
-                    || self.runs.contains_key(&child.run))
-            {
+            let RelatedWrite::Begin(child) = related else { continue };
+            let is_key_taken = self.keys.contains_key(&(child.tenant.clone(), child.key.clone()));
+            if is_key_taken || self.runs.contains_key(&child.run) {
                 return Err(rules::child_taken(child.run, &child.key));
             }
         }
+        Ok(())
+    }
+
+    fn append(&mut self, append: Append, now: Timestamp) -> Result<Written, Refused> {
+        self.check_append(&append)?;
+        let run = append.run;
         let record = self.runs.get_mut(&run).ok_or(Refused::NoSuchRun(run))?;
         let at = rules::stamp(now, record.row.updated);
         if !append.entries.is_empty() {
@@ -248,11 +254,12 @@ impl RunTable {
         if matches!(post.kind, InboxKind::Cancel) {
             record.cancel = Some(number);
         }
+        let taken = if matches!(post.kind, InboxKind::Aside(_)) { Some(at) } else { None };
         record.inbox.push(Item {
             stored: InboxItem { number, at, body: post.body, by: post.by.clone(), note: post.note },
             kind: ItemKind::of(&post.kind),
             once: post.once,
-            taken: matches!(post.kind, InboxKind::Aside(_)).then_some(at),
+            taken,
         });
         match post.kind {
             InboxKind::Aside(decision) => self.settle_quarantine(run, decision, &post.by, at, now),
@@ -287,7 +294,8 @@ impl RunTable {
     /// Marks a run as quarantined and opens its review. An open review keeps its age and its owner.
     pub(super) fn mark_quarantined(&mut self, run: RunId, reason: Reason, cause: &str, now: Timestamp) {
         let Some(record) = self.runs.get_mut(&run) else { return };
-        (record.row.quarantined, record.quarantine) = (Some(rules::cause(cause)), Some(reason));
+        record.row.quarantined = Some(rules::cause(cause));
+        record.quarantine = Some(reason);
         let at = rules::stamp(now, record.row.updated);
         let review = rules::set_aside_review(run, &record.row.definition.saga, &record.row.owner, reason, cause, at);
         match self.open_review(run, rules::QUARANTINE_REVIEW) {
@@ -308,12 +316,16 @@ impl RunTable {
                 self.change_review(run, "", escalated, at);
             }
             QuarantineDecision::Retry => {
-                (record.row.quarantined, record.quarantine, record.row.claims) = (None, None, 0);
+                record.row.quarantined = None;
+                record.quarantine = None;
+                record.row.claims = 0;
                 self.wake(run, now);
                 self.settle(run, rules::QUARANTINE_REVIEW, action, by, at);
             }
             QuarantineDecision::Abandon { entries, head, relatives: related, .. } => {
-                (record.row.quarantined, record.quarantine, record.row.updated) = (None, None, at);
+                record.row.quarantined = None;
+                record.quarantine = None;
+                record.row.updated = at;
                 record.row.length = record.row.length.max(record.journal_end);
                 record.push(entries, at);
                 record.set_summary(head);
