@@ -65,7 +65,9 @@ impl FailureReader {
         if !query.is_about_failures() {
             return store.query_runs(query, page).await;
         }
-        let (mut scan, mut skip, mut found) = (self.scan(query), page.skip, Vec::new());
+        let mut scan = self.scan(query);
+        let mut skip = page.skip;
+        let mut found = Vec::new();
         while found.len() < page.limit.min(LONGEST_BATCH) as usize
             && let Some((row, _)) = scan.next(store).await?
         {
@@ -80,7 +82,8 @@ impl FailureReader {
         store: &(impl Store + ?Sized),
         query: RunQuery,
     ) -> Result<Vec<(State, u64)>, StoreError> {
-        let (mut scan, mut counts) = (self.scan(RunQuery { after: None, ..query }), HashMap::new());
+        let mut scan = self.scan(RunQuery { after: None, ..query });
+        let mut counts = HashMap::new();
         while let Some((row, _)) = scan.next(store).await? {
             *counts.entry(row.state).or_default() += 1;
         }
@@ -91,8 +94,8 @@ impl FailureReader {
     pub fn scan(&self, query: RunQuery) -> FailureScan<'_> {
         let mut candidates = RunQuery { code: None, listed: Vec::new(), ..query.clone() };
         let has_error = |state: &_| matches!(state, ListedState::Retrying | ListedState::Stored(State::Review));
-        candidates.needs_error |=
-            query.code.is_some() || !query.listed.is_empty() && query.listed.iter().all(has_error);
+        let lists_only_errors = !query.listed.is_empty() && query.listed.iter().all(has_error);
+        candidates.needs_error |= query.code.is_some() || lists_only_errors;
         // The summary names only one step, but several branches can fail.
         candidates.filter.step = None;
         FailureScan {
@@ -123,7 +126,8 @@ impl FailureReader {
         is_wanted: impl Fn(&RunRow) -> bool,
         mut on_fold: impl FnMut(Run),
     ) -> Result<Vec<Arc<RunFailures>>, StoreError> {
-        let (mut found, mut missing) = (HashMap::new(), Vec::new());
+        let mut found = HashMap::new();
+        let mut missing = Vec::new();
         for row in rows.iter().filter(|row| row.error.is_some() && is_wanted(row)) {
             match self.cache().get(&row.run).filter(|(revision, _)| *revision == (row.updated, row.length)) {
                 Some((_, failures)) => drop(found.insert(row.run, failures.clone())),
@@ -212,8 +216,11 @@ fn is_match(RunQuery { filter, listed, code, .. }: &RunQuery, row: &RunRow, call
     let has_code = |call: &FailingCall| code.as_deref().is_none_or(|code| code == call.code.as_deref().unwrap_or(""));
     let is_listed = listed.is_empty() || listed.contains(&ListedState::of(row));
     // With a matching failing call, the run also counts as retrying. Without one, only its summary can match.
-    match calls.iter().any(|call| is_at(&call.step) && has_code(call)) {
-        true => is_listed || listed.contains(&ListedState::Retrying) && can_retry(row),
-        false => is_listed && code.is_none() && is_at(&row.step),
+    let has_matching_call = calls.iter().any(|call| is_at(&call.step) && has_code(call));
+    if has_matching_call {
+        let is_listed_as_retrying = listed.contains(&ListedState::Retrying) && can_retry(row);
+        is_listed || is_listed_as_retrying
+    } else {
+        is_listed && code.is_none() && is_at(&row.step)
     }
 }

@@ -39,7 +39,10 @@ impl<J> CommitQueue<J> {
     pub fn push(self: &Arc<Self>, job: J, weight: usize) -> Option<Committer<J>> {
         let mut state = self.state();
         state.waiting.push_back((job, weight));
-        self.try_start(&mut state).then(|| Committer { queue: Arc::clone(self), is_over: false })
+        if !self.try_start(&mut state) {
+            return None;
+        }
+        Some(Committer { queue: Arc::clone(self), is_over: false })
     }
 
     /// Registers another committer if one is needed, and returns whether it did.
@@ -74,7 +77,8 @@ impl<J> Committer<J> {
 
     /// Takes the oldest jobs until the group is full. The result is empty if another committer took them all.
     pub fn group<G: FromIterator<J>>(&self) -> G {
-        let (mut state, mut total) = (self.queue.state(), 0);
+        let mut state = self.queue.state();
+        let mut total = 0;
         // A job is taken if the jobs before it have not filled the group, so even an oversized one is committed.
         let fits = |(_, weight): &&(J, usize)| {
             total += weight;
@@ -95,7 +99,7 @@ impl<J> Committer<J> {
         state.committers -= 1;
         self.is_over = !self.queue.try_start(&mut state);
         drop(state);
-        (!self.is_over).then_some(self)
+        if self.is_over { None } else { Some(self) }
     }
 }
 
@@ -106,8 +110,12 @@ impl<J> Drop for Committer<J> {
         if !self.is_over {
             let mut state = self.queue.state();
             state.committers -= 1;
-            let abandoned = (state.committers == 0).then(|| std::mem::take(&mut state.waiting));
-            drop((state, abandoned));
+            if state.committers == 0 {
+                let abandoned = std::mem::take(&mut state.waiting);
+                // Unlock first, so that the jobs' destructors do not run under the lock.
+                drop(state);
+                drop(abandoned);
+            }
         }
     }
 }

@@ -49,7 +49,8 @@ impl LabelFilter {
         let mut words = value.trim().split_inclusive(|character: char| !character.is_alphabetic());
         // Each word triples the spellings: "ab cd" has nine. To bound them, the fourth word and all later ones form one
         // group. `varied` counts the words so far.
-        let (mut spellings, mut varied) = (BTreeSet::from([String::new()]), 0);
+        let mut spellings = BTreeSet::from([String::new()]);
+        let mut varied = 0;
         while let Some(word) = words.next() {
             let group: Vec<&str> =
                 [word].into_iter().chain(words.by_ref().take(if varied < 3 { 0 } else { usize::MAX })).collect();

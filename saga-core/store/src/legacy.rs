@@ -69,7 +69,7 @@ impl From<RunFilter> for RunQuery {
             LabelFilter { ranges: ranges.collect() }
         };
         let labels = conditions.split(CONDITION).map(decode).collect();
-        filter.reference = (!reference.is_empty()).then(|| reference.to_owned());
+        filter.reference = if reference.is_empty() { None } else { Some(reference.to_owned()) };
         RunQuery { filter, labels, ..RunQuery::default() }
     }
 }
@@ -86,10 +86,13 @@ pub(crate) async fn query_runs<S: Store + ?Sized>(
     if query.is_plain() {
         return list_after(store, query, page).await;
     }
-    let (end, mut found) = (page.skip.saturating_add(page.limit.min(LONGEST_BATCH).into()), Vec::new());
+    let end = page.skip.saturating_add(page.limit.min(LONGEST_BATCH).into());
+    let mut found = Vec::new();
     let mut position = 0;
     scan(store, query, |row| {
-        found.extend((page.skip..end).contains(&position).then_some(row));
+        if (page.skip..end).contains(&position) {
+            found.push(row);
+        }
         position += 1;
         position < end
     })
@@ -118,7 +121,8 @@ async fn scan<S: Store + ?Sized>(
     mut visit: impl FnMut(RunRow) -> bool,
 ) -> Result<(), StoreError> {
     // Access by owner includes the runs that have a review of that owner, so collect those first.
-    let (mut reviewed, mut page) = (HashSet::new(), Page::first(LONGEST_BATCH));
+    let mut reviewed = HashSet::new();
+    let mut page = Page::first(LONGEST_BATCH);
     while query.access.owners().is_some()
         && let reviews = store.reviews(false, page).await?
         && !reviews.is_empty()

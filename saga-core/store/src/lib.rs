@@ -318,7 +318,8 @@ pub trait Store: Any + Send + Sync {
     /// identified by its run, number and opening time. The default reads all reviews of the store.
     fn ended_reviews(&self, reviews: Vec<(RunId, u32, Timestamp)>) -> StoreFuture<'_, Vec<(RunId, u32, Timestamp)>> {
         Box::pin(async move {
-            let (mut unseen, mut ended) = (reviews, Vec::new());
+            let mut unseen = reviews;
+            let mut ended = Vec::new();
             let mut page = Page::first(limits::LONGEST_BATCH);
             while !unseen.is_empty() {
                 let rows = self.reviews(false, page).await?;

@@ -43,8 +43,10 @@ pub async fn filtered<'a, T>(
     keep: impl Fn(Vec<T>) -> StoreFuture<'a, Vec<T>>,
     page: Page,
 ) -> Result<Vec<T>, StoreError> {
-    let (mut skip, limit) = (usize::try_from(page.skip).unwrap_or(usize::MAX), page.limit.min(LONGEST_BATCH) as usize);
-    let (mut found, mut next) = (Vec::new(), Page::first(LONGEST_BATCH));
+    let mut skip = usize::try_from(page.skip).unwrap_or(usize::MAX);
+    let limit = page.limit.min(LONGEST_BATCH) as usize;
+    let mut found = Vec::new();
+    let mut next = Page::first(LONGEST_BATCH);
     while found.len() < limit
         && let rows = read(next).await?
         && !rows.is_empty()

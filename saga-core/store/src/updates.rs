@@ -72,9 +72,9 @@ impl RunUpdates {
 
 pub(crate) fn updated_run(write: &Write) -> Option<RunId> {
     match write {
-        Write::Append(append) => wakes_clients(append).then_some(append.run),
-        Write::Post(post) => matches!(post.kind, InboxKind::Aside(_)).then_some(post.run),
-        Write::Create(_) => None,
+        Write::Append(append) if wakes_clients(append) => Some(append.run),
+        Write::Post(post) if matches!(post.kind, InboxKind::Aside(_)) => Some(post.run),
+        Write::Append(_) | Write::Post(_) | Write::Create(_) => None,
     }
 }
 

@@ -100,7 +100,8 @@ impl<'a> Cleaner<'a> {
         let was_first = owners.first().is_some_and(|run| self.records.contains_key(run));
         match self.caller {
             Caller::Worker => last.map(|last| last.min(now)),
-            Caller::Program => (last.is_some() || was_first).then_some(now),
+            Caller::Program if last.is_some() || was_first => Some(now),
+            Caller::Program => None,
         }
     }
 
@@ -114,7 +115,8 @@ impl<'a> Cleaner<'a> {
     ) -> Result<Vec<(RunId, Timestamp)>, StoreError> {
         // Without registers, records exist only in memory. `Blobs::clean` starts with none, so it cannot require one.
         let ignores_anonymous_markers = store.is_none() && self.caller == Caller::Program;
-        let (mut removals, mut unproven) = (Vec::new(), 0_usize);
+        let mut removals = Vec::new();
+        let mut unproven = 0_usize;
         for &run in orphans {
             if self.records.contains_key(&run) {
                 removals.push((run, before));
@@ -169,7 +171,8 @@ impl<'a> Cleaner<'a> {
 
 /// Returns the given runs that are not in the store.
 pub(super) async fn gone(store: &dyn Store, runs: &BTreeSet<RunId>) -> Result<BTreeSet<RunId>, StoreError> {
-    let (runs, mut gone) = (Vec::from_iter(runs.iter().copied()), BTreeSet::new());
+    let runs = Vec::from_iter(runs.iter().copied());
+    let mut gone = BTreeSet::new();
     for batch in runs.chunks(limits::LONGEST_BATCH as usize) {
         for run in store.ended(batch.to_vec()).await? {
             if store.run(run).await?.is_none() {

@@ -53,7 +53,7 @@ impl Failure for BlobError {
     }
 
     fn code(&self) -> Option<&str> {
-        self.is_store_failure().then_some(Code::BlobStoreFailed.name())
+        if self.is_store_failure() { Some(Code::BlobStoreFailed.name()) } else { None }
     }
 
     fn __basis(&self) -> Basis {

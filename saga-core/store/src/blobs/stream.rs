@@ -38,10 +38,10 @@ impl Blob {
         const AFTER_OWNER: &str = "\",\"sha256\":\"";
         let text = std::str::from_utf8(json).unwrap_or_default();
         // Few values have a blob, and `contains` is much faster than the search for positions.
-        let matches = text.contains(AFTER_OWNER).then(|| text.match_indices(AFTER_OWNER));
+        let matches = if text.contains(AFTER_OWNER) { Some(text.match_indices(AFTER_OWNER)) } else { None };
         matches.into_iter().flatten().filter_map(|(at, _)| {
             let (before, owner) = text[..at].rsplit_once('"')?;
-            before.ends_with("\"run\":").then(|| owner.parse().ok())?
+            if before.ends_with("\"run\":") { owner.parse().ok() } else { None }
         })
     }
 }
@@ -127,7 +127,10 @@ impl BlobAccess {
     /// Returns whether a missing piece suggests a misconfigured blob store, such as a wrong bucket or an unmounted
     /// folder. That is assumed if the blob's run still exists and even the blob's list of pieces is missing.
     async fn is_misplaced(&self, blob: &Blob) -> Result<bool, BlobError> {
-        let Some(runs) = self.blobs.runs.as_ref().filter(|_| is_digest(&blob.sha256)) else { return Ok(false) };
+        let Some(runs) = self.blobs.runs.as_ref() else { return Ok(false) };
+        if !is_digest(&blob.sha256) {
+            return Ok(false);
+        }
         Ok(runs.run(blob.run).await?.is_some() && self.blobs.store.get(blob.run, &blob.sha256).await?.is_none())
     }
 

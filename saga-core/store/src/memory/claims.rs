@@ -28,10 +28,11 @@ impl Due<'_> {
             let mut before_calls = record.journal.iter().take_while(|entry| entry.call.is_none());
             let priority = before_calls.find_map(|entry| priority_in(&entry.kind, entry.step.as_deref()));
             let RunRow { tenant, worker, .. } = &record.row;
-            worker
-                .as_ref()
-                .is_none_or(is_lost)
-                .then(|| DueRun::new((due, run), tenant.clone(), stage, priority.unwrap_or_default()))
+            let is_claimable = worker.as_ref().is_none_or(is_lost);
+            if !is_claimable {
+                return None;
+            }
+            Some(DueRun::new((due, run), tenant.clone(), stage, priority.unwrap_or_default()))
         })
     }
 }

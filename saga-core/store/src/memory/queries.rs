@@ -76,9 +76,10 @@ impl Tables {
                 reply.with(orphans.take(*limit as usize).map(|record| record.row.run))
             }
             TypedQuery::OtherFingerprints { definitions, reply } => {
-                let count = |own: &DefinitionRow| {
+                let count = |definition: &DefinitionRow| {
                     self.count_open(|RunRow { definition: other, .. }| {
-                        (&other.saga, other.version) == (&own.saga, own.version) && other != own
+                        let is_same_version = other.saga == definition.saga && other.version == definition.version;
+                        is_same_version && other != definition
                     })
                 };
                 reply.with(definitions.iter().map(count))
@@ -144,9 +145,11 @@ impl Tables {
             }
             TypedQuery::DueSchedules { sagas, at, limit, reply } => {
                 let mut due = Vec::from_iter(self.schedules.values().filter(|row| {
-                    sagas.as_ref().is_none_or(|sagas| sagas.contains(&row.saga))
-                        && (row.due.is_some_and(|due| due <= *at)
-                            || row.waits_for.is_some_and(|run| !self.is_open(run)))
+                    if sagas.as_ref().is_some_and(|sagas| !sagas.contains(&row.saga)) {
+                        return false;
+                    }
+                    let is_due = row.due.is_some_and(|due| due <= *at);
+                    is_due || row.waits_for.is_some_and(|run| !self.is_open(run))
                 }));
                 due.sort_by_key(|row| row.due);
                 reply.with(due.into_iter().take(*limit as usize).cloned())
@@ -280,20 +283,28 @@ impl Tables {
         let RunRow { run, tenant, key, .. } = &record.row;
         record.inbox.iter().filter_map(move |item| {
             let id = (tenant.clone(), rules::original_key(key, *run).to_owned(), item.once.clone()?);
-            (self.runs.remembered.get(&id) == Some(run)).then_some((*run, item.taken?))
+            if self.runs.remembered.get(&id) != Some(run) {
+                return None;
+            }
+            Some((*run, item.taken?))
         })
     }
 
     fn quarantined(&self, record: &RunRecord) -> Option<Quarantined> {
         let (reason, row) = (record.quarantine?, &record.row);
         let review = self.runs.reviews.get(&(row.run, rules::QUARANTINE_REVIEW))?;
-        let (fence, owner, since) = ((row.fence > 0).then_some(row.fence), review.owner.clone(), Some(review.opened));
+        let fence = if row.fence > 0 { Some(row.fence) } else { None };
+        let owner = review.owner.clone();
+        let since = Some(review.opened);
         Some(Quarantined { run: row.run.to_string(), fence, owner, reason, cause: row.quarantined.clone()?, since })
     }
 
     fn as_open(&self, row: &ReviewRow) -> Option<OpenReview> {
         let attempts = self.runs.notices.get(&(row.run, row.review)).map_or(0, |(_, attempts)| *attempts);
-        row.settled.is_none().then(|| OpenReview::new(row.run, row.review, attempts, Some(row.clone())))
+        if row.settled.is_some() {
+            return None;
+        }
+        Some(OpenReview::new(row.run, row.review, attempts, Some(row.clone())))
     }
 
     fn reviews<'a>(&'a self, filter: &'a ReviewFilter) -> impl Iterator<Item = ListedReview> {
@@ -340,7 +351,8 @@ impl Tables {
     fn audit(&self, filter: &AuditFilter, after: u64, limit: usize) -> Vec<AuditEntry> {
         let entries =
             self.audit.iter().filter(|AuditEntry { recorded: Recorded { number, deed: record, .. }, .. }| {
-                (if filter.newest_first { *number < after } else { *number > after })
+                let is_after_cursor = if filter.newest_first { *number < after } else { *number > after };
+                is_after_cursor
                     && (filter.run.is_none() || filter.run == record.run)
                     && (filter.batch.is_none() || filter.batch == record.batch)
                     && allows(&filter.actor, &record.actor.id)

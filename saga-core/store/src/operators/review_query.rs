@@ -62,7 +62,9 @@ pub async fn find_reviews<S: OperatorStore + ?Sized>(
     // The store cannot filter by step or code. Read the reviews that meet the other conditions, and apply those two
     // here. The offset must count only matching reviews, so it is applied here too.
     let mut candidates = ReviewQuery { step: None, code: None, ..query.clone() };
-    let (mut skip, limit, mut found) = (page.skip, page.limit.min(LONGEST_BATCH) as usize, Vec::new());
+    let mut skip = page.skip;
+    let limit = page.limit.min(LONGEST_BATCH) as usize;
+    let mut found = Vec::new();
     while found.len() < limit
         && let rows = store.query_reviews(candidates.clone(), Page::first(LONGEST_BATCH)).await?
         && let Some(last) = rows.last()
@@ -83,10 +85,11 @@ pub(super) async fn scan<S: OperatorStore + ?Sized>(
     page: Page,
 ) -> Result<Vec<ListedReview>, StoreError> {
     let read = |page| store.questions(query.filter.clone(), page);
+    let has_offset_from_cursor = query.after.is_some() && page.skip > 0;
     match query.after {
         // The query has a condition that `questions` lacks, such as a tenant, or an offset that counts from a cursor.
         // Read from the first review on, and test each one here. `allows` also tests the cursor.
-        _ if query.access.is_limited() || query.is_about_failures() || query.after.is_some() && page.skip > 0 => {
+        _ if query.access.is_limited() || query.is_about_failures() || has_offset_from_cursor => {
             let keep = |rows: Vec<ListedReview>| -> StoreFuture<'_, _> {
                 Box::pin(ready(Ok(rows.into_iter().filter(|row| query.allows(row)).collect())))
             };

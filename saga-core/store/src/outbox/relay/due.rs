@@ -50,7 +50,9 @@ impl Relay {
 
 impl<O: Outbox, P: Publish> RelayTask<O, P> {
     async fn deliver_due(&self, last_start: Instant) -> Result<DueReport, StoreError> {
-        let (mut in_flight, mut delivered, mut after) = (InFlight::default(), Vec::new(), String::new());
+        let mut in_flight = InFlight::default();
+        let mut delivered = Vec::new();
+        let mut after = String::new();
         loop {
             let acknowledged = self.acknowledge(&mut delivered).await;
             let has_time = Instant::now() < last_start;
@@ -70,6 +72,7 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
         let counts = self.outbox.count_stuck(Duration::ZERO, 1).await?;
         let has_messages = counts.is_none_or(|counts| counts.overdue > 0);
         let pause = if has_time { DueReport::RECHECK } else { Duration::ZERO };
-        Ok(DueReport::new(has_messages.then_some(pause)))
+        let next_call = if has_messages { Some(pause) } else { None };
+        Ok(DueReport::new(next_call))
     }
 }
