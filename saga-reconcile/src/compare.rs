@@ -123,7 +123,8 @@ impl Reconciliation {
         }
         result.add_deferred_findings()?;
         result.summary.totals.values_mut().for_each(|total| total.difference = total.statement - total.journals);
-        if result.statement.options.minor_units.is_none() && !result.matches_in_unit && result.matches_in_other_unit {
+        let matches_only_in_other_unit = !result.matches_in_unit && result.matches_in_other_unit;
+        if result.statement.options.minor_units.is_none() && matches_only_in_other_unit {
             let choices = [("minor", "amounts are in cents"), ("major", "amounts are in whole units, such as euros")];
             let text = "no amount matches, but some would in the other unit";
             return Err(Error::ask(Setting::Unit, text, choices));
@@ -156,7 +157,7 @@ impl Reconciliation {
     pub fn mismatch(&self) -> Option<String> {
         let warning =
             "no line of the statement matches an effect: check the file, `--step`, `--key-column` and `--match`";
-        (self.matched == 0 && self.summary.disputable() > 0).then(|| warning.to_owned())
+        if self.matched == 0 && self.summary.disputable() > 0 { Some(warning.to_owned()) } else { None }
     }
 
     /// Opens a review for each finding that has a [`discrepancy`](crate::Kind::discrepancy) and no review yet. If the
@@ -174,7 +175,8 @@ impl Reconciliation {
         reason: &str,
         mut progress: impl FnMut(Progress),
     ) -> Result<Reviews, Error> {
-        let (mut reviews, mut after) = (Reviews { refused: self.mismatch(), ..Reviews::default() }, 0);
+        let mut reviews = Reviews { refused: self.mismatch(), ..Reviews::default() };
+        let mut after = 0;
         let total = self.summary.disputable();
         while reviews.refused.is_none() {
             let page = self.statement.spill.findings_after(after)?;
@@ -224,12 +226,11 @@ impl Reconciliation {
         self.add_to_totals(tally.net.iter().cloned(), |total| &mut total.statement);
         self.add_to_totals(case.expected(), |total| &mut total.journals);
         self.summary.without_amount += u64::from(tally.is_booked() && amount.is_none());
-        self.add_to_totals(amount.filter(|_| effect.state == EffectState::InDoubt), |total| &mut total.in_doubt);
+        if effect.state == EffectState::InDoubt {
+            self.add_to_totals(amount, |total| &mut total.in_doubt);
+        }
         if let (Some(expected), [booked]) = (case.expected(), &tally.net[..]) {
-            let factor = 10_i128.pow(Amount::decimals(&expected.currency));
-            let is_off_by_unit = *booked == expected.times(factor) || booked.times(factor) == expected;
-            self.matches_in_unit |= *booked == expected && factor > 1;
-            self.matches_in_other_unit |= *booked != expected && is_off_by_unit;
+            self.note_unit(booked, &expected);
         }
         let Some(kind) = case.difference() else {
             self.summary.agreeing += u64::from(tally.is_booked());
@@ -245,8 +246,17 @@ impl Reconciliation {
         }
     }
 
+    /// Records whether a booked amount suggests that the statement was read in the right unit (cents or euros).
+    fn note_unit(&mut self, booked: &Money, expected: &Money) {
+        let factor = 10_i128.pow(Amount::decimals(&expected.currency));
+        let is_off_by_unit = *booked == expected.times(factor) || booked.times(factor) == *expected;
+        self.matches_in_unit |= booked == expected && factor > 1;
+        self.matches_in_other_unit |= booked != expected && is_off_by_unit;
+    }
+
     fn add_deferred_findings(&mut self) -> Result<(), Error> {
-        let (explaining, mut after) = (self.batches.explaining(), 0);
+        let explaining = self.batches.explaining();
+        let mut after = 0;
         loop {
             let page = self.statement.spill.deferred_after(after)?;
             let Some((last, _)) = page.last() else { return Ok(()) };
@@ -257,7 +267,8 @@ impl Reconciliation {
                 let (name, place) = (excerpt(&batch.text()), self.statement.place(batch));
                 let advice = format!("pass the camt.054 of the batch `{name}` ({place})");
                 if explanation.is_some() {
-                    (finding.kind, finding.words) = (Kind::MaybeInBatch, format!("{advice}: {}", finding.words));
+                    finding.kind = Kind::MaybeInBatch;
+                    finding.words = format!("{advice}: {}", finding.words);
                 } else {
                     finding.words += &format!(". Before you correct it, {advice}, which could contain the line");
                 }
@@ -273,7 +284,10 @@ impl Reconciliation {
 
     fn add_to_totals(&mut self, sums: impl IntoIterator<Item = Money>, total: impl Fn(&mut Total) -> &mut i128) {
         let has_amounts = self.statement.tables.iter().any(|table| table.layout.amount_column.is_some());
-        for money in sums.into_iter().filter(|_| has_amounts) {
+        if !has_amounts {
+            return;
+        }
+        for money in sums {
             *total(self.summary.totals.entry(money.currency).or_default()) += money.units;
         }
     }

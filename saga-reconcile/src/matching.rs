@@ -29,6 +29,17 @@ enum Lookup {
     Unreadable(String),
 }
 
+/// How badly an effect fits a line. The fields are compared in order, and the effect with the lowest rank is chosen.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    has_other_amount: bool,
+    has_other_state: bool,
+    is_outside_period: bool,
+    /// Whether the effect already has a line with the same movement.
+    is_taken: bool,
+    sent: Timestamp,
+}
+
 pub(crate) struct Matcher<'a> {
     pub(crate) statement: &'a mut Statement,
     pub(crate) summary: &'a mut Summary,
@@ -79,7 +90,9 @@ impl Matcher<'_> {
         let start = Timestamp(scope.covered.start.0 - if contents.has_references { scope.delay } else { 0 });
         let effects = self.operator.effects(&options.step, start..scope.covered.end, self.summary.tenant.as_deref());
         let mut effects = effects.await?.map_err(Error::Setting)?.with_earlier();
-        let (mut done, mut confirmed, mut referable) = (0, 0, 0);
+        let mut done = 0;
+        let mut confirmed = 0;
+        let mut referable = 0;
         while let Some(page) = effects.next_with_details().await? {
             for details in &page {
                 let effect = &details.effect;
@@ -91,9 +104,11 @@ impl Matcher<'_> {
                 for alias in aliases.filter(|alias| contents.has_references && !alias.is_empty()) {
                     spill.add_alias(alias, id, false)?;
                 }
-                for form in [KeyForm::Short, KeyForm::Uuid].into_iter().filter(|_| contents.has_compact_keys) {
-                    spill.add_alias(&effect.key_in(form), id, false)?;
-                    spill.add_alias(&effect.undo_key_in(form), id, true)?;
+                if contents.has_compact_keys {
+                    for form in [KeyForm::Short, KeyForm::Uuid] {
+                        spill.add_alias(&effect.key_in(form), id, false)?;
+                        spill.add_alias(&effect.undo_key_in(form), id, true)?;
+                    }
                 }
             }
             done += page.len() as u64;
@@ -118,7 +133,7 @@ impl Matcher<'_> {
             after = *last;
             for (id, booking) in &page {
                 let effects = self.candidates(booking)?;
-                let unknown = booking.key.as_ref().filter(|_| effects.is_empty()).map(Key::text);
+                let unknown = if effects.is_empty() { booking.key.as_ref().map(Key::text) } else { None };
                 copies.set_effects(*id, effects.iter().map(|stored| stored.effect.key.as_str()).chain(unknown))?;
             }
         }
@@ -128,17 +143,19 @@ impl Matcher<'_> {
 
     /// Matches every line. A line without an effect becomes a finding, or is excluded from the comparison.
     pub(crate) async fn match_lines(&mut self, progress: &mut impl FnMut(Progress)) -> Result<(), Error> {
-        let (mut after, mut done) = (0, 0);
+        let mut after = 0;
+        let mut done = 0;
         loop {
             let page = self.statement.spill.bookings_after(after)?;
             let Some((last, _)) = page.last() else { return Ok(()) };
             after = *last;
             for lines in page.chunks(CONCURRENT_LOOKUPS) {
-                let (mut lookups, operator) = (Vec::new(), self.operator);
+                let mut lookups = Vec::new();
+                let operator = self.operator;
                 for (_, booking) in lines {
                     let stored = self.candidates(booking)?;
                     // Fall back to the store: the provider may book an effect days later, and refund it months later.
-                    let key = booking.key.as_ref().filter(|_| stored.is_empty());
+                    let key = if stored.is_empty() { booking.key.as_ref() } else { None };
                     lookups.push(async move { (stored, look_up(operator, key).await) });
                 }
                 for ((id, booking), (stored, found)) in lines.iter().zip(join_all(lookups).await) {
@@ -169,11 +186,18 @@ impl Matcher<'_> {
                 return Ok(found);
             }
         }
+        self.candidates_by_word(&booking.references)
+    }
+
+    /// Returns the effects that a single word of the references names.
+    fn candidates_by_word(&self, references: &[String]) -> Result<Vec<StoredEffect>, Error> {
+        let spill = &self.statement.spill;
         // A reference may contain punctuation, or directly follow a label, as in `SVWZ+order-17`.
         let mut tried = BTreeSet::new();
         for separators in [&[][..], &[':', ';', ',', '.', '/', '+', '#']] {
             let is_separator = |character: char| character.is_whitespace() || separators.contains(&character);
-            let mut found = texts()
+            let mut found = references
+                .iter()
                 .flat_map(|text| text.split(is_separator))
                 .map(|word| word.trim_matches(|character: char| !character.is_alphanumeric()))
                 .filter(|word| word.len() >= MIN_WORD_LENGTH && tried.insert(*word))
@@ -293,7 +317,7 @@ impl Matcher<'_> {
             let text = format!("{place} refers to a refund, but has the sign of a payment");
             Error::ask(Setting::RefundAmounts, text, choices)
         })?;
-        let mut best = None;
+        let mut best: Option<(Rank, &StoredEffect)> = None;
         for stored in effects {
             let effect = &stored.effect;
             let is_taken = effects.len() > 1 && statement.spill.has_match(stored.id, movement)?;
@@ -305,8 +329,16 @@ impl Matcher<'_> {
                 }
             };
             let is_due = statement.scope.period.contains(&effect.at);
-            let rank = (!has_same_amount(booking, effect), !fits_state, !is_due, is_taken, effect.at);
-            best = best.filter(|(least, _)| *least <= rank).or(Some((rank, stored)));
+            let rank = Rank {
+                has_other_amount: !has_same_amount(booking, effect),
+                has_other_state: !fits_state,
+                is_outside_period: !is_due,
+                is_taken,
+                sent: effect.at,
+            };
+            if best.is_none_or(|(best_rank, _)| rank < best_rank) {
+                best = Some((rank, stored));
+            }
         }
         let Some((_, stored)) = best else { return Ok(()) };
         let amount = amount_for(booking, &stored.effect).map(|amount| signed(amount, movement));

@@ -169,7 +169,8 @@ impl Spill {
     pub(crate) fn each_match(&self, effect: i64, mut visit: impl FnMut(MatchedLine)) -> Result<Option<i64>, Error> {
         let mut select =
             self.connection.prepare_cached("SELECT id, json FROM matches WHERE effect = ? ORDER BY +id")?;
-        let (mut rows, mut first) = (select.query([effect])?, None);
+        let mut rows = select.query([effect])?;
+        let mut first = None;
         while let Some(row) = rows.next()? {
             first.get_or_insert(row.get(0)?);
             visit(serde_json::from_str(&row.get::<_, String>(1)?)?);

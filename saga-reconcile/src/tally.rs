@@ -144,9 +144,8 @@ fn add_to(sums: &mut Vec<Money>, amount: Money) {
 
 impl Tally {
     pub(crate) fn add(&mut self, mut line: MatchedLine) {
-        if let Some(source) =
-            line.place.source.as_ref().filter(|_| !matches!(line.entry, Entry::Failed | Entry::Pending))
-        {
+        let is_booked = !matches!(line.entry, Entry::Failed | Entry::Pending);
+        if is_booked && let Some(source) = &line.place.source {
             let key = (line.movement, line.amount.as_ref().map(|amount| amount.units));
             self.may_have_copy |= self.sources.entry(key).or_insert_with(|| source.clone()) != source;
         }
@@ -155,21 +154,31 @@ impl Tally {
         }
         let earliest = |known: Option<Timestamp>| known.into_iter().chain(line.at).min();
         let is_authorization = line.movement == Movement::PaymentAttempt && line.entry == Entry::Pending;
-        let authorized = std::mem::replace(&mut self.authorized, is_authorization.then_some(line.at));
+        let authorized = self.authorized.take();
+        if is_authorization {
+            self.authorized = Some(line.at);
+        }
         match line.movement {
+            // A void that directly follows an authorization cancels only that authorization, and moves no money.
             _ if line.entry == Entry::Void && authorized.is_some_and(|day| day <= line.at) => return,
             Movement::PaymentAttempt => {
-                self.last_failure = self.last_failure.max(line.at.filter(|_| line.entry == Entry::Failed));
+                if line.entry == Entry::Failed {
+                    self.last_failure = self.last_failure.max(line.at);
+                }
                 self.unbooked = Some(line.entry);
                 return;
             }
-            Movement::RefundAttempt => return self.has_refund_attempt = true,
+            Movement::RefundAttempt => {
+                self.has_refund_attempt = true;
+                return;
+            }
             Movement::Void => return self.voids.add(line.amount, false),
             Movement::Refund if line.entry == Entry::Void => return self.voids.add(line.amount, true),
             Movement::Return => self.returns += 1,
             Movement::Refund => {
                 line.amount.iter().for_each(|amount| add_to(&mut self.unlisted_refunds, amount.clone()));
-                (self.refunds, self.first_refund) = (self.refunds + 1, earliest(self.first_refund));
+                self.refunds += 1;
+                self.first_refund = earliest(self.first_refund);
                 self.has_refund_line = true;
                 if line.later_status == Some(LaterStatus::Reversed) {
                     self.unclear = Some("a refund that is marked as reversed");
@@ -198,7 +207,17 @@ impl Tally {
 
     /// Resolves captures, voids and refunded amounts. Call this after the last line.
     pub(crate) fn finish(&mut self) {
-        let (captures, settlements) = (std::mem::take(&mut self.captures), &self.settlements);
+        self.count_captures();
+        self.count_voids();
+        self.count_unlisted_refunds();
+        self.check_attempts();
+        self.apply_later_status();
+    }
+
+    /// Counts the captures as payments, unless each has a settlement, which is already counted.
+    fn count_captures(&mut self) {
+        let captures = std::mem::take(&mut self.captures);
+        let settlements = &self.settlements;
         let differs = |captured: &Money| {
             settlements.amounts.iter().any(|settled| settled.currency == captured.currency && settled != captured)
         };
@@ -208,27 +227,48 @@ impl Tally {
         } else if captures.lines == settlements.lines && captures.amounts.iter().any(differs) {
             self.unclear = Some("a capture and a settlement with different amounts");
         }
-        if self.payments > 0 || self.voids.has_negative && self.unbooked != Some(Entry::Pending) {
+    }
+
+    /// Counts the voids as refunds, unless they cancel only an authorization.
+    fn count_voids(&mut self) {
+        let has_void_that_moves_money = self.voids.has_negative && self.unbooked != Some(Entry::Pending);
+        if self.payments > 0 || has_void_that_moves_money {
             self.refunds += self.voids.sum.lines;
             for sum in self.voids.sum.amounts.drain(..) {
                 add_to(&mut self.unlisted_refunds, sum.clone());
                 add_to(&mut self.net, sum);
             }
-            if let Some(paid) = self.paid.as_ref().filter(|_| self.voids.has_zero) {
+            if self.voids.has_zero
+                && let Some(paid) = &self.paid
+            {
                 add_to(&mut self.net, paid.times(-1));
             }
         }
+    }
+
+    /// Counts the refunded amounts that payment lines show, and that have no line of their own.
+    fn count_unlisted_refunds(&mut self) {
         for rest in self.unlisted_refunds.drain(..).filter(|rest| rest.units > 0) {
             self.refunds += 1;
             add_to(&mut self.net, rest.times(-1));
         }
+    }
+
+    /// Marks the tally as unclear if a failed or pending line leaves open whether money has moved.
+    fn check_attempts(&mut self) {
         if self.has_refund_attempt && !self.has_refund_line {
             self.unclear = Some("a refund or a reversal that has failed or is pending");
         } else if self.first_payment.is_some() && self.last_failure > self.first_payment {
             self.unclear = Some("a payment, and a failure on a later day");
         }
-        // Use the payment's later status only if no refund has been counted yet.
-        match self.later_status.filter(|_| self.refunds == 0) {
+    }
+
+    /// Applies the payment's later status, such as "refunded", but only if no refund has been counted yet.
+    fn apply_later_status(&mut self) {
+        if self.refunds != 0 {
+            return;
+        }
+        match self.later_status {
             None => {}
             Some(LaterStatus::PartlyRefunded) => self.unclear = Some("a payment that is partly refunded"),
             Some(_) if self.payments > 1 => self.unclear = Some("several payments, and one is marked as refunded"),
@@ -256,12 +296,12 @@ impl Tally {
     /// Whether the lines add up to `amount` multiplied by `times`. If the statement or the journal has no amounts,
     /// compares the net number of lines with `times` instead.
     pub(crate) fn nets_to(&self, times: i64, amount: Option<&Money>) -> bool {
-        match amount.filter(|_| !self.net.is_empty()) {
-            Some(amount) => {
+        match amount {
+            Some(amount) if !self.net.is_empty() => {
                 let wanted = amount.times(times.into());
                 self.net.iter().filter(|sum| sum.units != 0).eq([&wanted].into_iter().filter(|sum| sum.units != 0))
             }
-            None => self.balance() == times,
+            _ => self.balance() == times,
         }
     }
 

@@ -1,4 +1,7 @@
 //! Decides whether the statement lines of an effect agree with its journal. Does no I/O.
+//!
+//! An *effect* is a call that a step made to a provider, such as a charge. Its *undo* shows in a statement as a refund.
+//! A line is *booked* if it has moved money, as opposed to a failed or pending one.
 
 use crate::booking::Booking;
 use crate::finding::{Kind, Money};
@@ -58,11 +61,14 @@ impl Case<'_> {
         // Without an undo key, a returned refund looks like a payment that follows its refund.
         let was_returned =
             tally.first_refund.zip(tally.first_payment).is_some_and(|(refund, payment)| refund < payment);
-        self.effect.state == EffectState::Undone
-            && match tally.is_booked() {
-                true => self.is_earlier() && (tally.payments == 0 || was_returned),
-                false => self.is_refund_due(),
-            }
+        if self.effect.state != EffectState::Undone {
+            return false;
+        }
+        if !tally.is_booked() {
+            return self.is_refund_due();
+        }
+        let lacks_payment = tally.payments == 0 || was_returned;
+        self.is_earlier() && lacks_payment
     }
 
     /// Whether a line was booked so late that it may duplicate a line of an earlier statement.
@@ -71,8 +77,10 @@ impl Case<'_> {
         let is_late = |sent: Timestamp, booked: Option<Timestamp>| {
             sent < start && booked.unwrap_or(start).0 - sent.0 > self.scope.delay
         };
-        self.tally.payments > 0 && is_late(self.effect.at, self.tally.first_payment)
-            || self.tally.refunds > 0 && self.undone_at.is_some_and(|at| is_late(at, self.tally.first_refund))
+        if self.tally.payments > 0 && is_late(self.effect.at, self.tally.first_payment) {
+            return true;
+        }
+        self.tally.refunds > 0 && self.undone_at.is_some_and(|at| is_late(at, self.tally.first_refund))
     }
 
     /// Returns the sum that the lines should have, according to the journal.
@@ -81,7 +89,8 @@ impl Case<'_> {
         if self.is_refund_only() {
             return Some(amount.times(-1));
         }
-        (self.effect.state == EffectState::There && !self.is_dispute_won()).then_some(amount)
+        let expects_payment = self.effect.state == EffectState::There && !self.is_dispute_won();
+        if expects_payment { Some(amount) } else { None }
     }
 
     /// Whether the statement has only the chargeback of an earlier payment, and its reversal.
@@ -92,36 +101,94 @@ impl Case<'_> {
 
     /// Returns the kind of difference, or `None` if the statement and the journal agree.
     pub(crate) fn difference(&self) -> Option<Kind> {
-        let (tally, amount) = (self.tally, Money::of(self.effect));
-        let nets_to = |times| tally.nets_to(times, amount.as_ref());
-        let (is_booked, is_paid) = (tally.is_booked(), tally.payments > 0);
-        let is_free = amount.as_ref().is_some_and(|amount| amount.units == 0);
-        let has_another_amount = tally.paid.as_ref().zip(amount.as_ref()).is_some_and(|(paid, amount)| paid != amount);
         let difference = match self.effect.state {
-            EffectState::There | EffectState::Undone | EffectState::NotThere if tally.unclear.is_some() => {
+            EffectState::There | EffectState::Undone | EffectState::NotThere if self.tally.unclear.is_some() => {
                 Some(Kind::AmountDiffers)
             }
-            EffectState::There | EffectState::Undone if is_free && !is_booked => None,
-            EffectState::There if tally.balance() > 1 => Some(Kind::Twice),
-            EffectState::There if nets_to(1) && (is_paid || self.is_earlier()) || self.is_dispute_won() => None,
-            EffectState::There if !is_paid && (tally.refunds == 0 || nets_to(-1)) => Some(Kind::OnlyHere),
-            EffectState::There if tally.refunds > 0 && tally.nets_to_zero() => Some(Kind::OnlyHere),
-            EffectState::There => Some(Kind::AmountDiffers),
-            EffectState::Undone if self.is_refund_only() && nets_to(-1) => None,
-            EffectState::Undone if self.is_refund_only() && tally.balance() >= 0 => Some(Kind::RefundMissing),
-            EffectState::Undone if self.is_refund_only() => Some(Kind::AmountDiffers),
-            // An effect that is undone quickly may never be booked. This one outlasted the statement, and needs a line.
-            EffectState::Undone if !is_booked && self.was_confirmed && self.is_undone_later() => Some(Kind::OnlyHere),
-            EffectState::Undone if tally.nets_to_zero() && has_another_amount => Some(Kind::AmountDiffers),
-            EffectState::Undone | EffectState::NotThere if tally.nets_to_zero() && is_paid == is_booked => None,
-            EffectState::Undone if self.is_undone_later() && is_paid && tally.refunds == 0 && nets_to(1) => {
-                Some(Kind::UndoneLater)
-            }
-            EffectState::Undone | EffectState::NotThere if tally.balance() > 0 => Some(Kind::OnlyThere),
-            EffectState::Undone | EffectState::NotThere => Some(Kind::AmountDiffers),
+            EffectState::There | EffectState::Undone if self.is_free() && !self.tally.is_booked() => None,
+            EffectState::There => self.difference_if_applied(),
+            EffectState::Undone => self.difference_if_undone(),
+            EffectState::NotThere => self.difference_if_not_applied(),
             _ => Some(Kind::InDoubt),
         };
-        difference.or_else(|| self.is_booked_late().then_some(Kind::BookedLate))
+        if difference.is_none() && self.is_booked_late() {
+            return Some(Kind::BookedLate);
+        }
+        difference
+    }
+
+    /// Whether the effect has an amount of zero.
+    fn is_free(&self) -> bool {
+        Money::of(self.effect).is_some_and(|amount| amount.units == 0)
+    }
+
+    /// Whether the lines add up to the effect's amount multiplied by `times`: 1 for its payment, -1 for its refund.
+    fn nets_to(&self, times: i64) -> bool {
+        self.tally.nets_to(times, Money::of(self.effect).as_ref())
+    }
+
+    /// The journal has the effect as applied, so the lines should add up to one payment.
+    fn difference_if_applied(&self) -> Option<Kind> {
+        let tally = self.tally;
+        if tally.balance() > 1 {
+            return Some(Kind::Twice);
+        }
+        let is_paid = tally.payments > 0;
+        let is_paid_here_or_earlier = is_paid || self.is_earlier();
+        let is_paid_in_full = self.nets_to(1) && is_paid_here_or_earlier;
+        if is_paid_in_full || self.is_dispute_won() {
+            return None;
+        }
+        let has_no_or_full_refund = tally.refunds == 0 || self.nets_to(-1);
+        let is_payment_missing = !is_paid && has_no_or_full_refund;
+        let is_payment_refunded = tally.refunds > 0 && tally.nets_to_zero();
+        if is_payment_missing || is_payment_refunded { Some(Kind::OnlyHere) } else { Some(Kind::AmountDiffers) }
+    }
+
+    /// The journal has the effect as undone. The lines should cancel out, unless the payment or the refund belongs to
+    /// another statement.
+    fn difference_if_undone(&self) -> Option<Kind> {
+        let tally = self.tally;
+        if self.is_refund_only() {
+            if self.nets_to(-1) {
+                return None;
+            }
+            return if tally.balance() >= 0 { Some(Kind::RefundMissing) } else { Some(Kind::AmountDiffers) };
+        }
+        // An effect that is undone quickly may never be booked. One that outlasted the statement needs a line.
+        let outlasted_statement = self.was_confirmed && self.is_undone_later();
+        if outlasted_statement && !tally.is_booked() {
+            return Some(Kind::OnlyHere);
+        }
+        let amount = Money::of(self.effect);
+        let has_another_amount = tally.paid.as_ref().zip(amount.as_ref()).is_some_and(|(paid, amount)| paid != amount);
+        if tally.nets_to_zero() && has_another_amount {
+            return Some(Kind::AmountDiffers);
+        }
+        if self.lines_cancel_out() {
+            return None;
+        }
+        let has_payment_without_refund = tally.payments > 0 && tally.refunds == 0;
+        if self.is_undone_later() && has_payment_without_refund && self.nets_to(1) {
+            return Some(Kind::UndoneLater);
+        }
+        Some(self.kind_of_remainder())
+    }
+
+    /// The journal has the effect as not applied, so the lines should leave no money moved.
+    fn difference_if_not_applied(&self) -> Option<Kind> {
+        if self.lines_cancel_out() { None } else { Some(self.kind_of_remainder()) }
+    }
+
+    /// Whether no line is booked, or the booked lines include a payment and add up to zero.
+    fn lines_cancel_out(&self) -> bool {
+        let is_paid = self.tally.payments > 0;
+        self.tally.nets_to_zero() && is_paid == self.tally.is_booked()
+    }
+
+    /// Returns the kind of difference for lines that should cancel out, but do not.
+    fn kind_of_remainder(&self) -> Kind {
+        if self.tally.balance() > 0 { Kind::OnlyThere } else { Kind::AmountDiffers }
     }
 
     /// If a difference of this kind consists of a missing line that could be part of this batch, returns the batch's
@@ -135,11 +202,13 @@ impl Case<'_> {
             (Kind::OnlyThere | Kind::RefundMissing, Some(undone)) if self.tally.refunds == 0 => (undone, -1),
             _ => return None,
         };
-        let own = Money::of(self.effect);
-        let total = batch.amounts().find(|total| own.as_ref().is_none_or(|own| own.currency == total.currency))?;
+        let amount = Money::of(self.effect);
+        let total =
+            batch.amounts().find(|total| amount.as_ref().is_none_or(|amount| amount.currency == total.currency))?;
         let is_in_time = |day: Timestamp| sent.0 < day.0 + DAY_ANYWHERE && day.0 - sent.0 <= self.scope.delay;
-        let fits = total.units * sign >= own.map_or(1, |own| own.units);
-        (fits && batch.day.as_ref().is_none_or(|(_, day)| is_in_time(*day))).then(|| total.clone())
+        let is_large_enough = total.units * sign >= amount.map_or(1, |amount| amount.units);
+        let fits = is_large_enough && batch.day.as_ref().is_none_or(|(_, day)| is_in_time(*day));
+        if fits { Some(total.clone()) } else { None }
     }
 
     /// Describes what the statement and the journal each record.
