@@ -70,11 +70,14 @@ impl<'a> AmountReader<'a> {
     /// Parses the amounts of a row. Returns `None` if it has none.
     pub(super) fn read(&mut self, row: &Row) -> Result<Option<Amounts>, Error> {
         let (currency, refund_column) = (self.columns.cell(row, Role::Currency), self.columns.get(Role::Refund));
-        let (mut amount, mut refund) = (None, None);
+        let mut amount = None;
+        let mut refund = None;
         for (column, _) in self.cells(row) {
             let mut money = self.money(row, column, currency)?;
             if Some(column) == self.debit_column && refund_column.is_some() && money.units != 0 {
-                if *self.has_negative_debits.get_or_insert(money.units < 0) != (money.units < 0) {
+                let is_negative = money.units < 0;
+                let was_first_negative = *self.has_negative_debits.get_or_insert(is_negative);
+                if is_negative != was_first_negative {
                     let name = self.columns.name(column);
                     let reason =
                         format!("column `{name}` has debits with and without a minus sign: use the same sign for all");
@@ -82,12 +85,17 @@ impl<'a> AmountReader<'a> {
                 }
                 money.units = money.units.abs();
             }
-            *(if Some(column) == refund_column { &mut refund } else { &mut amount }) = Some(money);
+            if Some(column) == refund_column {
+                refund = Some(money);
+            } else {
+                amount = Some(money);
+            }
         }
         let refund = refund.as_ref().map(Money::abs);
         let cell = self.columns.cell(row, Role::Amount);
         let has_plus = cell.contains('+') && !cell.contains(['e', 'E']);
-        let is_signed = has_plus || refund_column.is_some() && !self.has_refunded_amounts;
+        let has_debit_and_credit_columns = refund_column.is_some() && !self.has_refunded_amounts;
+        let is_signed = has_plus || has_debit_and_credit_columns;
         Ok(match (amount, refund) {
             (Some(amount), refund) if amount.units > 0 || refund.as_ref().is_none_or(|refund| refund.units == 0) => {
                 Some(Amounts { amount, refunded: refund.filter(|refund| refund.units != 0), is_signed })

@@ -65,8 +65,12 @@ impl Columns {
         let is_ignored = |name: &str| !name.is_empty() && is_listed(profile.ignored, &normalize(name));
         let ignored = (0..width).filter(|column| is_ignored(header.cell(*column))).collect();
         let empty = (0..width).filter(|column| rows.iter().all(|row| row.cell(*column).is_empty())).collect();
-        let is_remark =
-            |row: &&Row| !has_date(row) && (row.filled().count() == 1 || row.filled().any(names::begins_with_total));
+        let is_remark = |row: &&Row| {
+            if has_date(row) {
+                return false;
+            }
+            row.filled().count() == 1 || row.filled().any(names::begins_with_total)
+        };
         // Known names distinguish an empty export from a file that is not a statement.
         let has_no_bookings =
             !has_keys && header.filled().filter_map(names::kind).count() > 1 && rows.iter().all(is_remark);
@@ -158,7 +162,7 @@ impl Finder<'_> {
 
     /// Returns the unassigned columns with this kind of name, best match first.
     fn named(&self, kind: Name) -> Vec<usize> {
-        let mut columns = self.unassigned(|column| self.names[column].is_some_and(|(own, _)| own == kind));
+        let mut columns = self.unassigned(|column| self.names[column].is_some_and(|(found, _)| found == kind));
         columns.sort_by_key(|column| self.names[*column].map(|(_, rank)| rank));
         columns
     }
@@ -202,7 +206,9 @@ impl Finder<'_> {
                 return Err(Error::Setting(format!("`{given}` cannot be both the {other} and the {role} column")));
             }
             self.columns.roles[column] = *role;
-            self.columns.ignored.extend(role.is_none().then_some(column));
+            if role.is_none() {
+                self.columns.ignored.push(column);
+            }
         }
         Ok(())
     }
@@ -218,7 +224,9 @@ impl Finder<'_> {
         }
         let from_profile = self.columns.profile.columns(&self.columns.header, role);
         let mut columns = self.unassigned(|column| from_profile.contains(&column));
-        if columns.is_empty() || role == Role::Key && self.columns.has_keys {
+        // If the first rows have effect keys, they show the key column better than the profile does.
+        let overrides_profile = role == Role::Key && self.columns.has_keys;
+        if columns.is_empty() || overrides_profile {
             columns = match detect(self) {
                 Err(Error::Ambiguous(_)) if self.has_no_bookings => Vec::new(),
                 detected => detected?,
@@ -261,8 +269,8 @@ impl Finder<'_> {
     }
 
     fn date(&self) -> Result<Vec<usize>, Error> {
-        let (named, mut candidates) =
-            (self.named(Name::Date), self.unassigned(|column| self.mostly(column, date::is_date)));
+        let named = self.named(Name::Date);
+        let mut candidates = self.unassigned(|column| self.mostly(column, date::is_date));
         if candidates.is_empty() && named.is_empty() {
             candidates =
                 self.unassigned(|column| self.mostly(column, |cell| cell.len() == 8 && date::fits_date_column(cell)));
@@ -323,7 +331,12 @@ impl Finder<'_> {
         if columns.is_empty() {
             columns = self.unassigned(|column| {
                 let is_named = names::mentions_currency(self.header(column));
-                let fits = |cell: &str| currency::is_iso_code(cell) || is_named && currency::is_code_or_symbol(cell);
+                let fits = |cell: &str| {
+                    if currency::is_iso_code(cell) {
+                        return true;
+                    }
+                    is_named && currency::is_code_or_symbol(cell)
+                };
                 !names::is_unrelated(self.header(column)) && self.only(column, fits)
             });
         }
@@ -348,8 +361,8 @@ impl Finder<'_> {
     fn direction(&self) -> Vec<usize> {
         let by_values = |column: usize| {
             let has = |meaning| self.cells(column).any(|cell| values::direction(cell) == Some(meaning));
-            let is_certain = has(Meaning::Credit) && has(Meaning::Debit)
-                || self.cells(column).all(|cell| cell.trim_end_matches('.').len() > 2);
+            let has_both = has(Meaning::Credit) && has(Meaning::Debit);
+            let is_certain = has_both || self.cells(column).all(|cell| cell.trim_end_matches('.').len() > 2);
             let fits = |cell: &str| values::direction(cell).is_some();
             !names::is_unrelated(self.header(column)) && self.only(column, fits) && is_certain
         };
@@ -364,9 +377,11 @@ impl Finder<'_> {
             // A `State` column may hold part of a postal address.
             let is_region = normalize(name) == "state" && !self.cells(column).any(is_status);
             let is_other = names::is_unrelated(name) || names::is_adverse(name) || normalize(name).contains("payout");
-            named.contains(&column) && !is_region
-                || self.only(column, |cell| values::flag(name, cell).is_some())
-                || named.is_empty() && !is_other && self.only(column, is_status)
+            let has_status_name = named.contains(&column) && !is_region;
+            if has_status_name || self.only(column, |cell| values::flag(name, cell).is_some()) {
+                return true;
+            }
+            named.is_empty() && !is_other && self.only(column, is_status)
         })
     }
 }

@@ -34,7 +34,8 @@ const SYMBOLS: [(&str, &str); 27] = [
 ];
 
 fn is_shared_symbol(word: &str) -> bool {
-    ["¥", "KR", "FR", "R"].contains(&word) || word.ends_with('$') && word.len() <= 4
+    let is_dollar = word.ends_with('$') && word.len() <= 4;
+    is_dollar || ["¥", "KR", "FR", "R"].contains(&word)
 }
 
 fn normalize_symbol(text: &str) -> String {
@@ -56,9 +57,15 @@ pub(super) fn code(text: &str) -> Option<String> {
 
 /// Whether this is a symbol of a currency, or has the shape of a code.
 pub(super) fn is_code_or_symbol(text: &str) -> bool {
-    text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_uppercase())
-        || text.len() <= 6
-            && (code_for_symbol(&normalize_symbol(text)).is_some() || is_shared_symbol(&normalize_symbol(text)))
+    let has_shape_of_code = text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_uppercase());
+    if has_shape_of_code {
+        return true;
+    }
+    if text.len() > 6 {
+        return false;
+    }
+    let symbol = normalize_symbol(text);
+    code_for_symbol(&symbol).is_some() || is_shared_symbol(&symbol)
 }
 
 /// Whether this is an ISO 4217 code, all in upper or all in lower case.
@@ -70,8 +77,11 @@ pub(super) fn is_iso_code(text: &str) -> bool {
 /// Whether an amount in this currency may be written with a symbol that several currencies use.
 pub(super) fn may_have_symbol(code: &str, symbol: &str) -> bool {
     Currency::from_code(code).is_none_or(|currency| {
-        let (own, symbol) = (currency.symbol().to_string().to_uppercase(), normalize_symbol(symbol));
-        own.contains('$') && symbol.contains('$') || own.contains(&symbol) || symbol == "FR" && code.ends_with('F')
+        let usual_symbol = currency.symbol().to_string().to_uppercase();
+        let symbol = normalize_symbol(symbol);
+        let is_dollar = usual_symbol.contains('$') && symbol.contains('$');
+        let is_franc = symbol == "FR" && code.ends_with('F');
+        is_dollar || is_franc || usual_symbol.contains(&symbol)
     })
 }
 
@@ -82,6 +92,7 @@ pub(super) fn in_name(name: &str) -> Option<String> {
     let mut words = name.split(|character: char| " _-()[]/,".contains(character));
     words.find_map(|word| match code_for_symbol(&normalize_symbol(word)) {
         Some(code) => Some(code.to_owned()),
-        None => (is_iso_code(word) && !WORDS.contains(&word)).then(|| word.to_ascii_uppercase()),
+        None if is_iso_code(word) && !WORDS.contains(&word) => Some(word.to_ascii_uppercase()),
+        None => None,
     })
 }

@@ -54,7 +54,9 @@ fn month_named(word: &str) -> Option<i8> {
     let word = word.to_lowercase();
     let fits = |names: &str| word.chars().count() >= 3 && names.split(' ').any(|name| name.starts_with(&word));
     let mut months = (1..).zip(MONTHS).filter(|(_, names)| fits(names));
-    months.next().filter(|_| months.next().is_none()).map(|(month, _)| month)
+    let (month, _) = months.next()?;
+    let is_ambiguous = months.next().is_some();
+    if is_ambiguous { None } else { Some(month) }
 }
 
 fn day_of(year: &str, month: i8, day: &str) -> Option<Date> {
@@ -63,7 +65,15 @@ fn day_of(year: &str, month: i8, day: &str) -> Option<Date> {
         4 => year.parse().ok().filter(|year| (1970..2200).contains(year))?,
         _ => return None,
     };
-    Date::new(year, month, day.parse().ok().filter(|_| day.len() <= 2)?).ok()
+    Date::new(year, month, day_or_month(day)?).ok()
+}
+
+/// Parses the number of a day or a month, which has at most two digits.
+fn day_or_month(text: &str) -> Option<i8> {
+    if text.len() > 2 {
+        return None;
+    }
+    text.parse().ok()
 }
 
 /// Parses `9:30`, `09:30:15.250` or `9:30 PM`. Returns the time and the zone that follows it.
@@ -71,10 +81,12 @@ pub(super) fn time(text: &str) -> Option<(Time, &str)> {
     let end = text.find(|character: char| !character.is_ascii_digit() && !":.,".contains(character));
     let (clock, rest) = text.split_at(end.unwrap_or(text.len()));
     let mut numbers = clock.split([':', '.', ',']).map(|number| number.parse::<i8>().ok());
-    let (hour, minute, rest) = (numbers.next()??, numbers.next()??, rest.trim_start());
+    let hour = numbers.next()??;
+    let minute = numbers.next()??;
+    let rest = rest.trim_start();
     let after = |suffix: &str| {
         let (start, rest) = rest.split_at_checked(suffix.len())?;
-        start.eq_ignore_ascii_case(suffix).then_some(rest)
+        if start.eq_ignore_ascii_case(suffix) { Some(rest) } else { None }
     };
     let (hour, rest) = match (after("am").or(after("a.m.")), after("pm").or(after("p.m."))) {
         (Some(rest), _) => (hour % 12, rest),
@@ -106,7 +118,8 @@ pub(super) fn fits_date_column(cell: &str) -> bool {
 }
 
 fn day(text: &str) -> Option<Day> {
-    let (mut numbers, mut months) = (Vec::new(), Vec::new());
+    let mut numbers = Vec::new();
+    let mut months = Vec::new();
     let separators = [' ', '.', ',', '/', '-', '\u{5e74}', '\u{6708}', '\u{65e5}'];
     for word in text.split(separators).filter(|word| !word.is_empty()) {
         let number = ["st", "nd", "rd", "th", "er"].iter().find_map(|end| word.strip_suffix(end)).unwrap_or(word);
@@ -125,7 +138,7 @@ fn day(text: &str) -> Option<Day> {
         ([year, day], [month]) if year.len() == 4 => day_of(year, *month, day).map(Day::Certain),
         ([day, year], [month]) => day_of(year, *month, day).map(Day::Certain),
         ([one, two, three], []) if !is_amount => {
-            let to_date = |year, month: &str, day| day_of(year, month.parse().ok().filter(|_| month.len() <= 2)?, day);
+            let to_date = |year, month: &str, day| day_of(year, day_or_month(month)?, day);
             let days = [to_date(three, two, one), to_date(three, one, two), to_date(one, two, three)];
             match days {
                 [None, None, None] => None,

@@ -40,9 +40,10 @@ fn has_key(source: &Source, step: &str) -> Result<bool, Error> {
 /// Opens a file, and returns its sheets. `name` is how messages refer to it.
 pub(super) fn open(path: &Path, name: &str, options: &Options) -> Result<Vec<Part>, Error> {
     let reads_all = options.sheet.as_deref() == Some("all");
-    let sheet = options.sheet.clone().filter(|_| !reads_all);
+    let sheet = if reads_all { None } else { options.sheet.clone() };
     let sources = Source::open(path, &Options { sheet, ..options.clone() }, &has_meaning)?;
-    let (has_several, mut parts) = (sources.len() > 1, Vec::new());
+    let has_several = sources.len() > 1;
+    let mut parts = Vec::new();
     for source in sources {
         let name = match source.sheet() {
             Some(sheet) if has_several => format!("{name}, sheet {sheet}"),

@@ -27,7 +27,7 @@ pub(super) struct Footers {
 impl Footers {
     pub(super) fn of(header: &Row, sample: &[Row], step: &str) -> Footers {
         let below = || sample.iter().filter(|row| row.line > header.line);
-        let first = below().next().filter(|_| header.cells.is_empty()).unwrap_or(header);
+        let first = if header.cells.is_empty() { below().next().unwrap_or(header) } else { header };
         let width = first.cells.len();
         let mut types = below().filter(|row| looks_like_booking(row, width, step)).map(|row| row.cell(0));
         let booking_type = types.next().map(str::to_owned);
@@ -43,7 +43,9 @@ impl Footers {
 
     pub(super) fn contains(&self, row: &Row, step: &str) -> bool {
         let first = normalize(row.cell(0));
-        (is_listed(LABELS, &first) || self.has_record_types && is_listed(RECORD_TYPES, &first))
+        let has_footer_type = self.has_record_types && is_listed(RECORD_TYPES, &first);
+        let is_marked_as_footer = has_footer_type || is_listed(LABELS, &first);
+        is_marked_as_footer
             && self.booking_type.as_deref() != Some(row.cell(0))
             && !looks_like_booking(row, self.width, step)
     }
@@ -51,10 +53,12 @@ impl Footers {
 
 /// Whether the row has an effect key, or has a date and as many cells as the table.
 fn looks_like_booking(row: &Row, width: usize, step: &str) -> bool {
-    row.cells.len() == width && has_date(row) || !key::in_row(row, step).is_empty()
+    let is_full_dated_row = row.cells.len() == width && has_date(row);
+    is_full_dated_row || !key::in_row(row, step).is_empty()
 }
 
 /// Short numbers do not count, although they could be the dates of a spreadsheet.
 pub(super) fn has_date(row: &Row) -> bool {
-    row.filled().any(|cell| date::is_date(cell) || cell.len() >= 8 && date::fits_date_column(cell))
+    let is_long_numeric_date = |cell: &str| cell.len() >= 8 && date::fits_date_column(cell);
+    row.filled().any(|cell| date::is_date(cell) || is_long_numeric_date(cell))
 }

@@ -19,8 +19,11 @@ pub(super) fn is_amount(cell: &str) -> bool {
 /// Returns an empty row at line 0 if there is no header.
 pub(super) fn find(sample: &[Row], options: &Options) -> Result<Row, Error> {
     if let Some(line) = options.header_line {
-        let row = sample.iter().find(|row| row.line == line).cloned().or((line == 0).then(Row::default));
-        return row.ok_or_else(|| Error::Setting(format!("line {line} is empty or too far down to be the header")));
+        return match sample.iter().find(|row| row.line == line) {
+            Some(row) => Ok(row.clone()),
+            None if line == 0 => Ok(Row::default()),
+            None => Err(Error::Setting(format!("line {line} is empty or too far down to be the header"))),
+        };
     }
     let is_known = |cell: &&str| {
         names::kind(cell).is_some()
@@ -30,9 +33,12 @@ pub(super) fn find(sample: &[Row], options: &Options) -> Result<Row, Error> {
     let mut best: Option<((usize, usize), &Row)> = None;
     let above_the_keys = sample.iter().take_while(|row| key::in_row(row, &options.step).is_empty());
     for row in above_the_keys.filter(|row| !is_data(row)) {
-        let score = (row.filled().filter(is_known).count(), row.filled().count());
+        let known_names = row.filled().filter(is_known).count();
+        let cells = row.filled().count();
+        let may_be_header = known_names > 0 || cells > 1;
+        let score = (known_names, cells);
         // On a tie the first row wins: a later one is the header repeated on a new page, with bookings in between.
-        if (score.0 > 0 || score.1 > 1) && best.is_none_or(|(most, _)| score > most) {
+        if may_be_header && best.is_none_or(|(most, _)| score > most) {
             best = Some((score, row));
         }
     }

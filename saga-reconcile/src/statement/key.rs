@@ -50,7 +50,7 @@ fn strip_word<'a>(text: &'a str, word: &str) -> Option<&'a str> {
             _ => rest.strip_prefix(|character: char| character.to_lowercase().eq(wanted.to_lowercase()))?,
         };
     }
-    is_boundary(rest).then_some(rest)
+    if is_boundary(rest) { Some(rest) } else { None }
 }
 
 /// Takes the first `length` non-whitespace bytes if each satisfies `fits`. Returns them in lower case, and the rest.
@@ -58,8 +58,11 @@ fn take_ignoring_whitespace(text: &str, length: usize, fits: impl Fn(usize, u8) 
     let bytes = || text.bytes().enumerate().filter(|(_, byte)| !byte.is_ascii_whitespace()).take(length);
     let fitting = bytes().enumerate().take_while(|(index, (_, byte))| fits(*index, *byte));
     let (index, (end, _)) = fitting.last()?;
-    (index + 1 == length)
-        .then(|| (bytes().map(|(_, byte)| char::from(byte).to_ascii_lowercase()).collect(), &text[end + 1..]))
+    if index + 1 != length {
+        return None;
+    }
+    let taken = bytes().map(|(_, byte)| char::from(byte).to_ascii_lowercase()).collect();
+    Some((taken, &text[end + 1..]))
 }
 
 /// Parses the call, the step name and the suffix that follow the run ID in a long key.
@@ -67,7 +70,8 @@ fn parse_long<'a>(run: &str, text: &'a str, step: &str) -> Option<(Key, &'a str)
     let (call, rest) = text.trim_start().strip_prefix(':')?.split_once(':')?;
     let call: String = call.chars().take(16).filter(|character| !character.is_whitespace()).collect();
     let call = CallId::parse(&call)?;
-    let (name, rest) = match strip_word(rest, step).filter(|_| !step.is_empty()) {
+    let after_step = if step.is_empty() { None } else { strip_word(rest, step) };
+    let (name, rest) = match after_step {
         Some(rest) => (step.to_owned(), rest),
         None => {
             let (name, rest) =
@@ -88,7 +92,7 @@ fn parse_renewal(text: &str) -> Option<(String, &str)> {
     let (word, rest) = take_ignoring_whitespace(text, WORD.len(), |at, byte| byte.eq_ignore_ascii_case(&WORD[at]))?;
     let rest = rest.trim_start();
     let (number, rest) = rest.split_at(rest.bytes().take_while(u8::is_ascii_digit).count());
-    (!number.is_empty()).then(|| (word + number, rest))
+    if number.is_empty() { None } else { Some((word + number, rest)) }
 }
 
 /// Parses a key at the start of `text`, and returns it with the rest. A short key must start a word.
@@ -97,9 +101,11 @@ fn parse_leading<'a>(text: &'a str, step: &str, starts_word: bool) -> Option<(Ke
     if let Some((run, rest)) = take_ignoring_whitespace(text, RUN.len(), |index, byte| fits(byte, RUN[index])) {
         return parse_long(&run, rest, step).or_else(|| compact((run, rest)));
     }
-    let short =
-        starts_word.then(|| take_ignoring_whitespace(text, SHORT_KEY, |_, byte| byte.is_ascii_alphanumeric()))?;
-    short.filter(|(_, rest)| is_boundary(rest)).and_then(compact)
+    if !starts_word {
+        return None;
+    }
+    let (key, rest) = take_ignoring_whitespace(text, SHORT_KEY, |_, byte| byte.is_ascii_alphanumeric())?;
+    if is_boundary(rest) { compact((key, rest)) } else { None }
 }
 
 /// Finds the keys in a row. `step` is the expected step name, which is recognized even if a bank has reformatted it.
@@ -110,11 +116,15 @@ pub(super) fn in_row(row: &Row, step: &str) -> Vec<Found> {
             row.cells.iter().scan(0, |end, cell| Some(std::mem::replace(end, *end + cell.len() + 1) + cell.len()));
         ends.take_while(|end| *end < offset).count()
     };
-    let (mut found, mut at, bytes) = (Vec::<Found>::new(), 0, text.as_bytes());
+    let mut found = Vec::<Found>::new();
+    let mut at = 0;
+    let bytes = text.as_bytes();
     while at + SHORT_KEY <= text.len() && found.len() < MAX_KEYS {
         let starts_word = at == 0 || !bytes[at - 1].is_ascii_alphanumeric();
-        let may_start = bytes[at].is_ascii_hexdigit() || starts_word && bytes[at].is_ascii_alphabetic();
-        let Some((key, rest)) = may_start.then(|| parse_leading(&text[at..], step, starts_word)).flatten() else {
+        let may_start_short_key = starts_word && bytes[at].is_ascii_alphabetic();
+        let may_start = bytes[at].is_ascii_hexdigit() || may_start_short_key;
+        let parsed = if may_start { parse_leading(&text[at..], step, starts_word) } else { None };
+        let Some((key, rest)) = parsed else {
             at += 1;
             continue;
         };
@@ -143,7 +153,10 @@ pub(crate) fn fragments(text: &str) -> impl Iterator<Item = String> {
                 number => 1 + number.iter().take_while(|byte| byte.is_ascii_digit()).count(),
             };
         }
-        (length >= MIN_FRAGMENT_LENGTH).then(|| text[at..at + length].to_ascii_lowercase())
+        if length < MIN_FRAGMENT_LENGTH {
+            return None;
+        }
+        Some(text[at..at + length].to_ascii_lowercase())
     })
 }
 

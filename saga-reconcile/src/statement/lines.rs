@@ -101,7 +101,8 @@ impl<'a> Lines<'a> {
         let booking = Booking { line: row.line, key, references, ..Booking::default() };
         let has_reference = self.has_reference(&booking);
         if let Some(reason) = self.account_activity(row, &booking, &meanings) {
-            return Ok(self.read_account_activity(row, reason, &meanings, Some(booking).filter(|_| has_reference)));
+            let booking = if has_reference { Some(booking) } else { None };
+            return Ok(self.read_account_activity(row, reason, &meanings, booking));
         }
         if found.is_empty()
             && let Some(reason) = self.classify_keyless(row, &booking.references)
@@ -119,7 +120,8 @@ impl<'a> Lines<'a> {
 
     /// Whether the line may refer to an effect.
     fn has_reference(&self, booking: &Booking) -> bool {
-        booking.key.is_some() || !self.columns.has_keys && !booking.references.is_empty()
+        let has_other_reference = !self.columns.has_keys && !booking.references.is_empty();
+        booking.key.is_some() || has_other_reference
     }
 
     fn has_no_amount(&self, row: &Row) -> bool {
@@ -154,17 +156,21 @@ impl<'a> Lines<'a> {
     /// note or a line with a zero amount.
     fn read_booking(&mut self, row: &Row, mut booking: Booking, meanings: Meanings) -> Result<Line, Error> {
         let (columns, has_reference) = (self.columns, self.has_reference(&booking));
-        let is_unbooked = meanings.is_unbooked() || self.has_no_amount(row) && meanings.has(Meaning::Failure);
-        let (day, mut amounts) = (self.days.read(row)?, self.amounts.read(row)?);
+        let is_failure_without_amount = meanings.has(Meaning::Failure) && self.has_no_amount(row);
+        let is_unbooked = meanings.is_unbooked() || is_failure_without_amount;
+        let day = self.days.read(row)?;
+        let mut amounts = self.amounts.read(row)?;
         if amounts.is_none() && (meanings.has(Meaning::Refund) || meanings.has(Meaning::RefundReturned)) {
             amounts = self.amounts.chargeback(row)?;
         }
         let units = amounts.as_ref().map(|read| directed(&read.amount, &meanings).units);
-        if self.is_anonymous(row, &booking) && day.is_none() && units == Some(self.sum) && self.sum != 0 {
+        let equals_running_total = self.sum != 0 && units == Some(self.sum);
+        if self.is_anonymous(row, &booking) && day.is_none() && equals_running_total {
             return Ok(passed_over(PassedOverAs::Total));
         }
         self.sum += units.unwrap_or(0);
-        if let Some(column) = columns.get(Role::Amount).filter(|_| amounts.is_none() && !is_unbooked) {
+        let lacks_amount = amounts.is_none() && !is_unbooked;
+        if lacks_amount && let Some(column) = columns.get(Role::Amount) {
             self.unused_columns.check_zero(row)?;
             if !has_reference {
                 return Ok(passed_over(PassedOverAs::Note));
@@ -172,7 +178,8 @@ impl<'a> Lines<'a> {
             let reason = format!("column `{}` has no amount: fill it in, or remove the line", columns.name(column));
             return Err(Error::line(row.line, reason));
         }
-        if units == Some(0) && !is_unbooked && !meanings.has(Meaning::Refund) && !meanings.has(Meaning::Void) {
+        let matters_without_amount = is_unbooked || meanings.has(Meaning::Refund) || meanings.has(Meaning::Void);
+        if units == Some(0) && !matters_without_amount {
             if has_reference {
                 self.unused_columns.check_zero(row)?;
             }
@@ -201,7 +208,12 @@ impl<'a> Lines<'a> {
     fn follow_sections(&mut self, row: &Row) {
         let (columns, filled) = (self.columns, row.filled().count());
         let is_above = row.line < columns.header.line;
-        if filled == 1 || filled == 2 && !is_above && self.has_no_amount(row) {
+        let is_title = match filled {
+            1 => true,
+            2 => !is_above && self.has_no_amount(row),
+            _ => false,
+        };
+        if is_title {
             row.filled().take(1).for_each(|title| self.sections.note_title(title));
         } else if row.filled().eq(columns.header.filled()) {
             self.other_header = None;
@@ -221,7 +233,8 @@ impl<'a> Lines<'a> {
         let amounts = self.amounts.read(row).ok().flatten().filter(|read| read.amount.units != 0);
         let amount = amounts.map(|read| directed(&read.amount, meanings)).or_else(|| self.amounts.net(row));
         self.sum += amount.as_ref().map_or(0, |amount| amount.units);
-        let (amount, day) = (amount.filter(|_| !meanings.is_unbooked()), self.days.read(row).ok().flatten());
+        let amount = if meanings.is_unbooked() { None } else { amount };
+        let day = self.days.read(row).ok().flatten();
         // A fee that was only guessed from a word stays a booking. It may be an effect, such as a membership fee.
         let (Some(column), Some(booking), Some(money)) = (meanings.guessed_fee, booking, &amount) else {
             return Line::PassedOver { reason, amount, day };
@@ -250,15 +263,18 @@ impl<'a> Lines<'a> {
         meanings: Meanings,
     ) -> ParsedBooking {
         let (columns, options, has) = (self.columns, self.options, |meaning| meanings.has(meaning));
-        let (mut is_debit, mut conflict) = (has(Meaning::Debit), None);
+        let mut is_debit = has(Meaning::Debit);
+        let mut conflict = None;
         // Do not invert if the user has named both the amount and the refund column: the former holds the effects.
         let is_inverted = options.negative == Some(true)
             && (columns.get(Role::Refund).is_none() || columns.has_sides || columns.has_refunded_amounts());
         if let Some(Amounts { mut amount, refunded, is_signed }) = amounts {
-            if columns.profile.is_unsigned || has(Meaning::Credit) && options.has_column(Role::Direction) {
+            let is_credit_by_named_column = has(Meaning::Credit) && options.has_column(Role::Direction);
+            if columns.profile.is_unsigned || is_credit_by_named_column {
                 amount.units = amount.units.abs();
             }
-            if let Some(column) = columns.get(Role::Direction).filter(|_| has(Meaning::Credit) && amount.units < 0) {
+            let is_negative_credit = has(Meaning::Credit) && amount.units < 0;
+            if is_negative_credit && let Some(column) = columns.get(Role::Direction) {
                 let choices = [(columns.name(column), "this column decides"), ("none".to_owned(), "the sign decides")];
                 let text = format!("line {} is a credit, but its amount is negative", row.line);
                 conflict = Some(Error::ask(Setting::DirectionColumn, text, choices));
@@ -272,34 +288,17 @@ impl<'a> Lines<'a> {
             booking.original = original.map(|original| original.times(amount.units.signum()));
             booking.is_signed =
                 is_signed || has(Meaning::Credit) || has(Meaning::Debit) || self.source.is_bank_format();
-            (booking.amount, booking.refunded) = (Some(amount), refunded);
+            booking.amount = Some(amount);
+            booking.refunded = refunded;
         }
         let is_negative = if booking.amount.is_some() {
             booking.is_negative()
         } else {
-            is_debit != is_inverted && (is_debit || has(Meaning::Credit))
+            let has_direction = is_debit || has(Meaning::Credit);
+            has_direction && is_debit != is_inverted
         };
-        booking.entry = match () {
-            () if has(Meaning::Failed) => Entry::Failed,
-            () if has(Meaning::Pending) => Entry::Pending,
-            () if has(Meaning::Void) => Entry::Void,
-            // A failed refund appears either as an attempt, or as a line that reverses the refund.
-            () if has(Meaning::Failure) && !is_negative || has(Meaning::RefundReturned) && is_negative => Entry::Failed,
-            () if has(Meaning::RefundReturned) => Entry::RefundReturned,
-            () if is_negative => Entry::Refund,
-            // If the step itself pays out refunds, a debit of the type `refund` is an effect, not the refund of one.
-            () if has(Meaning::Refund) && !(is_inverted && is_debit) => Entry::Refund,
-            () if has(Meaning::Reversal) => Entry::Reversal,
-            () if has(Meaning::Settled) => Entry::Settled,
-            () if has(Meaning::Captured) => Entry::Captured,
-            () => Entry::Plain,
-        };
-        let statuses = [
-            (Meaning::Reversed, LaterStatus::Reversed),
-            (Meaning::PartlyRefunded, LaterStatus::PartlyRefunded),
-            (Meaning::Refunded, LaterStatus::Refunded),
-        ];
-        booking.later_status = statuses.into_iter().find_map(|(meaning, status)| has(meaning).then_some(status));
+        booking.entry = entry_of(&meanings, Sign { is_negative, is_debit, is_inverted });
+        booking.later_status = later_status_of(&meanings);
         booking.has_refund_type = has(Meaning::Refund) || has(Meaning::Reversal) || booking.entry == Entry::Void;
         if booking.entry == Entry::Void && !is_negative {
             booking.fallback = Fallback::PassOver(PassedOverAs::Failed, row.excerpt());
@@ -340,14 +339,14 @@ impl<'a> Lines<'a> {
     }
 
     /// Rejects a row with shifted cells, or with a quote that swallowed the following rows.
-    fn check_shape(&self, row: &Row, found: &[Found], own: Option<&Found>) -> Result<(), Error> {
+    fn check_shape(&self, row: &Row, found: &[Found], chosen: Option<&Found>) -> Result<(), Error> {
         if !self.source.is_delimited() {
             return Ok(());
         }
         let named = self.columns.header.cells.len();
         let width = if named == 0 { self.columns.roles.len() } else { named };
-        let has_reference =
-            !found.is_empty() || !self.columns.has_keys && !self.columns.cell(row, Role::Key).is_empty();
+        let has_other_reference = !self.columns.has_keys && !self.columns.cell(row, Role::Key).is_empty();
+        let has_reference = !found.is_empty() || has_other_reference;
         if has_reference && row.cells.iter().skip(width).any(|cell| !cell.is_empty()) {
             let reason = format!(
                 "the line has {} cells but the header has {width}: quote cells that contain the separator, or pass `--header-line`",
@@ -356,7 +355,7 @@ impl<'a> Lines<'a> {
             return Err(Error::line(row.line, reason));
         }
         let mut broken = found.iter().filter(|found| row.cell(*found.columns.start()).contains('\n'));
-        if broken.any(|other| own.is_none_or(|own| own.key.text() != other.key.text())) {
+        if broken.any(|other| chosen.is_none_or(|chosen| chosen.key.text() != other.key.text())) {
             return Err(Error::line(row.line, "a quote opens here and encloses the next lines with their keys"));
         }
         Ok(())
@@ -374,14 +373,13 @@ impl<'a> Lines<'a> {
         let has_text = !references.is_empty();
         let is_total = match (has_date, columns.get(Role::Date)) {
             // A customer may be called `Total`. In a dated row with text in the key column, check only that text.
-            (true, _) => {
-                references.iter().any(|text| names::is_total(text)) || !has_text && row.filled().any(names::is_total)
-            }
+            (true, _) if has_text => references.iter().any(|text| names::is_total(text)),
             (false, Some(_)) => {
                 let lacks_its_currency = columns.get(Role::Currency).is_some() && row.filled().count() == 1;
-                row.filled().any(names::begins_with_total) || has_amount && lacks_its_currency
+                let is_bare_amount = has_amount && lacks_its_currency;
+                row.filled().any(names::begins_with_total) || is_bare_amount
             }
-            (false, None) => row.filled().any(names::is_total),
+            (true, _) | (false, None) => row.filled().any(names::is_total),
         };
         let is_booking = match columns.get(Role::Amount) {
             Some(_) if has_date => row.filled().count() > 1,
@@ -391,8 +389,55 @@ impl<'a> Lines<'a> {
             }
             None => has_text,
         };
-        if is_total { Some(PassedOverAs::Total) } else { (!is_booking).then_some(PassedOverAs::Note) }
+        if is_total {
+            Some(PassedOverAs::Total)
+        } else if is_booking {
+            None
+        } else {
+            Some(PassedOverAs::Note)
+        }
     }
+}
+
+/// The direction in which a line moves money.
+struct Sign {
+    /// Whether the line has the opposite direction of an effect.
+    is_negative: bool,
+    /// Whether it takes money from the account.
+    is_debit: bool,
+    /// Whether effects are debits, as for a step that pays money out.
+    is_inverted: bool,
+}
+
+/// Returns the kind of a line. The first rule that applies decides.
+fn entry_of(meanings: &Meanings, Sign { is_negative, is_debit, is_inverted }: Sign) -> Entry {
+    let has = |meaning| meanings.has(meaning);
+    // A failed refund appears either as an attempt, or as a line that reverses the refund.
+    let is_failed_attempt = if is_negative { has(Meaning::RefundReturned) } else { has(Meaning::Failure) };
+    // If the step itself pays out refunds, a debit of the type `refund` is an effect, not the refund of one.
+    let is_outgoing_effect = is_inverted && is_debit;
+    let is_refund_by_type = has(Meaning::Refund) && !is_outgoing_effect;
+    match () {
+        () if has(Meaning::Failed) => Entry::Failed,
+        () if has(Meaning::Pending) => Entry::Pending,
+        () if has(Meaning::Void) => Entry::Void,
+        () if is_failed_attempt => Entry::Failed,
+        () if has(Meaning::RefundReturned) => Entry::RefundReturned,
+        () if is_negative || is_refund_by_type => Entry::Refund,
+        () if has(Meaning::Reversal) => Entry::Reversal,
+        () if has(Meaning::Settled) => Entry::Settled,
+        () if has(Meaning::Captured) => Entry::Captured,
+        () => Entry::Plain,
+    }
+}
+
+fn later_status_of(meanings: &Meanings) -> Option<LaterStatus> {
+    let statuses = [
+        (Meaning::Reversed, LaterStatus::Reversed),
+        (Meaning::PartlyRefunded, LaterStatus::PartlyRefunded),
+        (Meaning::Refunded, LaterStatus::Refunded),
+    ];
+    statuses.into_iter().find(|(meaning, _)| meanings.has(*meaning)).map(|(_, status)| status)
 }
 
 /// Applies the sign from the direction column to an amount.

@@ -91,7 +91,9 @@ impl<'a> MeaningReader<'a> {
         }
         meanings.all.extend(section);
         let first_word = self.columns.cell(row, Role::Key).split([' ', ':']).next().unwrap_or_default();
-        meanings.all.extend(first_word.eq_ignore_ascii_case("pending").then_some(Meaning::Pending));
+        if first_word.eq_ignore_ascii_case("pending") {
+            meanings.all.push(Meaning::Pending);
+        }
         meanings
     }
 }

@@ -78,7 +78,8 @@ impl Statement {
         options: &Options,
         mut progress: impl FnMut(Progress),
     ) -> Result<Statement, Error> {
-        let (mut parts, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut parts = Vec::new();
+        let mut seen = BTreeSet::new();
         for path in paths.iter().map(AsRef::as_ref) {
             let name = path.display().to_string();
             if !seen.insert(path.canonicalize().unwrap_or_else(|_| path.to_owned())) {

@@ -112,7 +112,11 @@ pub(super) fn ranked(name: &str) -> Option<(Name, usize)> {
         let (rest, unit) = normalized.rsplit_once(' ')?;
         let found = lookup(rest.strip_suffix(" in").unwrap_or(rest))?;
         let is_money = matches!(found.0, Name::Amount | Name::Debit | Name::Credit | Name::Refunded);
-        (is_money && (["cents", "gc"].contains(&unit) || currency::in_name(name).is_some())).then_some(found)
+        if !is_money {
+            return None;
+        }
+        let has_unit = ["cents", "gc"].contains(&unit) || currency::in_name(name).is_some();
+        if has_unit { Some(found) } else { None }
     };
     let without_zone =
         || lookup(&normalize(zone::in_name(name)?.1)).filter(|(kind, _)| matches!(kind, Name::Date | Name::Time));

@@ -72,7 +72,8 @@ impl ParsedNumber<'_> {
             }
             _ => true,
         };
-        (is_grouped && fraction.bytes().all(|byte| byte.is_ascii_digit())).then(|| (groups.concat(), fraction))
+        let is_valid = is_grouped && fraction.bytes().all(|byte| byte.is_ascii_digit());
+        if is_valid { Some((groups.concat(), fraction)) } else { None }
     }
 
     /// Returns the decimal separators with which the number is well formed.

@@ -237,12 +237,15 @@ impl Profile {
     }
 
     pub(super) fn chargeback_column(&self, header: &Row) -> Option<usize> {
-        find(header, self.chargeback_amount).filter(|_| !self.chargeback_amount.is_empty())
+        if self.chargeback_amount.is_empty() { None } else { find(header, self.chargeback_amount) }
     }
 
     /// Recognizes a fee or an internal transfer in an export that has no type column.
     pub(super) fn account_activity(&self, row: &Row) -> Option<PassedOverAs> {
-        let id = Some(row.cell(0)).filter(|_| self.has_typed_ids)?;
+        if !self.has_typed_ids {
+            return None;
+        }
+        let id = row.cell(0);
         let mentions_id =
             |cell: &str| cell.rsplit_once(": ").is_some_and(|(_, suffix)| suffix.contains('-') && id.ends_with(suffix));
         match id.split_once('-')?.0 {

@@ -31,8 +31,10 @@ impl<'a> Sections<'a> {
         let is_page_number = text.split(' ').all(|word| {
             is_listed("page|of|seite|von", word) || word.chars().all(|character| character.is_ascii_digit())
         });
-        if meaning.is_some() || names_bookings || self.has_bookings && !is_page_number {
-            (self.current, self.has_bookings) = (meaning, false);
+        let ends_section = self.has_bookings && !is_page_number;
+        if meaning.is_some() || names_bookings || ends_section {
+            self.current = meaning;
+            self.has_bookings = false;
         }
     }
 

@@ -94,7 +94,8 @@ impl StatementBuilder<'_> {
             return Err(Error::file("the file is empty: export the statement again"));
         }
         let columns = self.columns(&sample, source)?;
-        let (mut lines, mut state) = (Lines::new(source, &columns, &sample, options), TableState::default());
+        let mut lines = Lines::new(source, &columns, &sample, options);
+        let mut state = TableState::default();
         let declared = source.each(&mut |row| {
             self.position += 1;
             if let Some(copies) = &self.copies {
@@ -123,7 +124,8 @@ impl StatementBuilder<'_> {
             (false, false) => Signs::Absent,
         };
         // Without signs, only the type distinguishes a refund from a payment.
-        if let Some(error) = state.unknown_type.filter(|_| signs == Signs::Absent && state.has_several_types) {
+        let depends_on_types = signs == Signs::Absent && state.has_several_types;
+        if depends_on_types && let Some(error) = state.unknown_type {
             return Err(error);
         }
         let (layout, infers_sign) = (layout(name, source, &columns, &lines, options), columns.profile.infers_sign);
@@ -151,7 +153,7 @@ impl StatementBuilder<'_> {
         reason: PassedOverAs,
         amount: Option<Money>,
     ) -> Result<(), Error> {
-        let source = self.has_several_tables.then(|| name.to_owned());
+        let source = if self.has_several_tables { Some(name.to_owned()) } else { None };
         let line = PassedOver { line: row.line, source, amount, why: reason, text: row.excerpt() };
         self.spill.add_passed_over(self.position, &line)
     }
@@ -187,7 +189,9 @@ impl StatementBuilder<'_> {
             Some(Error::Ambiguous(ambiguity)) if !refers_to_effect && deferred.len() < MAX_AMBIGUITIES => {
                 let known = deferred.iter().position(|known| known.choices == ambiguity.choices);
                 booking.ambiguity = Some(known.unwrap_or(deferred.len()));
-                deferred.extend(known.is_none().then_some(ambiguity));
+                if known.is_none() {
+                    deferred.push(ambiguity);
+                }
             }
             Some(error) => return Err(error),
             None => {}

@@ -2,11 +2,14 @@
 
 /// Splits a string into lower-case words, joined by single spaces. `SentForSettle` becomes `sent for settle`.
 pub(super) fn normalize(text: &str) -> String {
-    let (mut result, mut previous) = (String::with_capacity(text.len()), ' ');
+    let mut result = String::with_capacity(text.len());
+    let mut previous = ' ';
     for character in text.chars() {
         let is_in_word = character.is_alphanumeric() || "€£".contains(character);
         if is_in_word {
-            if !result.is_empty() && (previous == ' ' || previous.is_lowercase() && character.is_uppercase()) {
+            let is_case_change = previous.is_lowercase() && character.is_uppercase();
+            let starts_word = previous == ' ' || is_case_change;
+            if starts_word && !result.is_empty() {
                 result.push(' ');
             }
             result.extend(character.to_lowercase());

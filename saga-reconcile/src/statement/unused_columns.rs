@@ -55,9 +55,11 @@ fn has_two_decimals(cell: &str) -> bool {
 /// Whether a value in a column such as `Error` or `Refunded at` means that nothing happened, like `-` or `No error`.
 fn is_negation(name: &str, cell: &str) -> bool {
     let text = normalize(cell);
-    values::is_unset(cell)
-        || text.split_once(' ').is_some_and(|(first, rest)| ["no", "not"].contains(&first) && names::is_adverse(rest))
-        || names::describes_failure(name) && values::status(cell) == Some(Meaning::Booked)
+    let is_denial = |(first, rest): (&str, &str)| ["no", "not"].contains(&first) && names::is_adverse(rest);
+    if values::is_unset(cell) || text.split_once(' ').is_some_and(is_denial) {
+        return true;
+    }
+    names::describes_failure(name) && values::status(cell) == Some(Meaning::Booked)
 }
 
 impl<'a> UnusedColumns<'a> {
@@ -100,8 +102,10 @@ impl<'a> UnusedColumns<'a> {
                 let may_be_word = cell.len() <= MAX_VALUE_LENGTH
                     && !cell.contains(|character: char| character.is_ascii_digit() || character == '/');
                 // In free text, only a single word counts as a type.
-                let kind = || values::kind(cell).filter(|_| unused.kind == Some(Name::Type) || !cell.contains(' '));
-                unused.last = (cell.to_owned(), may_be_word.then(|| values::status(cell).or_else(kind)).flatten());
+                let may_be_type = unused.kind == Some(Name::Type) || !cell.contains(' ');
+                let kind = || if may_be_type { values::kind(cell) } else { None };
+                let meaning = if may_be_word { values::status(cell).or_else(kind) } else { None };
+                unused.last = (cell.to_owned(), meaning);
             }
         }
         self.unused.iter().filter(|unused| !row.cell(unused.column).is_empty()).find_map(|unused| {
@@ -137,27 +141,30 @@ impl<'a> UnusedColumns<'a> {
             || matches!(booking.entry, Entry::Refund | Entry::Reversal | Entry::RefundReturned);
         let is_refunded = is_refund || booking.refunded.is_some() || booking.later_status.is_some();
         // If the user has chosen a column for the role, assume that they have ruled out the other columns.
-        let unless_named = |role| Some(role).filter(|role| !self.options.has_column(*role));
+        let unless_named = |role: Role| if self.options.has_column(role) { None } else { Some(role) };
         if let Some(amount) = &booking.amount {
             if unused.is_currency && currency::is_iso_code(cell) {
-                return unless_named(Role::Currency).filter(|_| !cell.eq_ignore_ascii_case(&amount.currency));
+                return if cell.eq_ignore_ascii_case(&amount.currency) { None } else { unless_named(Role::Currency) };
             }
             let is_side = matches!(unused.kind, Some(Name::Credit | Name::Debit));
-            if (unused.is_money || unused.is_adverse || is_side) && is_amount(cell) {
-                let (digits, own) = (digits(cell), digits(&amount.units.to_string()));
-                return match unused.kind {
-                    _ if digits.is_empty() => unless_named(Role::Amount).filter(|_| unused.is_paid_part && !is_refund),
-                    _ if unused.is_adverse => unless_named(Role::Refund).filter(|_| !is_refunded),
-                    Some(Name::Debit) if !is_debit => unless_named(Role::Refund),
-                    _ => unless_named(Role::Amount).filter(|_| digits != own),
+            let may_hold_amounts = unused.is_money || unused.is_adverse || is_side;
+            if may_hold_amounts && is_amount(cell) {
+                let cell_digits = digits(cell);
+                let booked_digits = digits(&amount.units.to_string());
+                let (role, is_conflict) = match unused.kind {
+                    _ if cell_digits.is_empty() => (Role::Amount, unused.is_paid_part && !is_refund),
+                    _ if unused.is_adverse => (Role::Refund, !is_refunded),
+                    Some(Name::Debit) if !is_debit => (Role::Refund, true),
+                    _ => (Role::Amount, cell_digits != booked_digits),
                 };
+                return if is_conflict { unless_named(role) } else { None };
             }
         }
         if unused.is_adverse && is_negation(self.columns.header.cell(unused.column), cell) {
             return None;
         }
         if unused.may_be_direction && values::direction(cell) == Some(Meaning::Debit) {
-            return unless_named(Role::Direction).filter(|_| !is_debit);
+            return if is_debit { None } else { unless_named(Role::Direction) };
         }
         let has_no_status = self.columns.get(Role::Status).is_none();
         match values::flag(self.columns.header.cell(unused.column), cell).or(unused.last.1) {

@@ -113,7 +113,8 @@ pub(super) fn kind(cell: &str) -> Option<Meaning> {
         _ if has(FEE) && !is_combined && !has("payment|paiement|pagamento|incl|including") => Meaning::Fee,
         // A dispute hold takes the money from the account until it is released, so treat it as a reversal.
         _ if has("hold") && has("dispute|chargeback") => Meaning::Reversal,
-        _ if has(INTERNAL) && !has(REFUND) || is_void && has(AUTHORIZED) && !has(PAYMENT) => Meaning::Internal,
+        _ if has(INTERNAL) && !has(REFUND) => Meaning::Internal,
+        _ if is_void && has(AUTHORIZED) && !has(PAYMENT) => Meaning::Internal,
         "payment release" | "payment review release" => Meaning::Internal,
         "standard transfer" | "instant transfer" => Meaning::Payout,
         _ if text.starts_with("sent for") || text == "received" || has("pending") => Meaning::Pending,
@@ -159,11 +160,13 @@ pub(super) fn from_free_text<'a>(cells: impl Iterator<Item = &'a str>, is_debit:
         let starts_with = |list| text.split(' ').take(3).any(|word| is_listed(list, word));
         let fee_phrases = ["wise charges for", "service charge", "bank charge"];
         if !is_debit {
-            is_listed(INTEREST, text).then_some(Meaning::Fee)
+            if is_listed(INTEREST, text) { Some(Meaning::Fee) } else { None }
         } else if starts_with(FEE) || fee_phrases.iter().any(|prefix| text.starts_with(prefix)) {
             Some(Meaning::Fee)
+        } else if starts_with("payout|payouts|auszahlung") || text.contains("to bank account") {
+            Some(Meaning::Payout)
         } else {
-            (starts_with("payout|payouts|auszahlung") || text.contains("to bank account")).then_some(Meaning::Payout)
+            None
         }
     })
 }
@@ -173,6 +176,7 @@ pub(super) fn direction(cell: &str) -> Option<Meaning> {
     let word = cell.trim_end_matches('.').to_lowercase();
     DIRECTIONS.iter().find_map(|(credit, debit)| match (is_listed(credit, &word), is_listed(debit, &word)) {
         (true, _) => Some(Meaning::Credit),
-        (_, is_debit) => is_debit.then_some(Meaning::Debit),
+        (false, true) => Some(Meaning::Debit),
+        (false, false) => None,
     })
 }

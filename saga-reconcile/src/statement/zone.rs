@@ -41,7 +41,7 @@ pub(super) fn parse(text: &str) -> Option<TimeZone> {
     }
     let offset = text.strip_prefix("UTC").or_else(|| text.strip_prefix("GMT")).unwrap_or(text).trim_start();
     let Some(digits) = offset.strip_prefix(['+', '-']) else {
-        return text.contains('/').then(|| TimeZone::get(text).ok())?;
+        return if text.contains('/') { TimeZone::get(text).ok() } else { None };
     };
     let (hours, minutes) = match digits.split_once(':') {
         Some(both) => both,
