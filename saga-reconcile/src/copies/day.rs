@@ -153,7 +153,11 @@ impl Day<'_> {
             && sum(totals) == sum(details)
             && totals.iter().chain(details).all(|at| self.remaining.contains(at))
             && details.iter().all(is_elsewhere);
-        totals.iter().filter(|_| agree).for_each(|total| self.replace(*total, details));
+        if agree {
+            for total in totals {
+                self.replace(*total, details);
+            }
+        }
         agree
     }
 
@@ -173,7 +177,11 @@ impl Day<'_> {
             let candidates = Vec::from_iter(entries.chain([&details[..]]).filter(|lines| lines.len() > 1));
             for total in totals {
                 let origins = if self.lines[total].is_batch_total { FILES } else { FORMATS };
-                candidates.iter().any(|details| self.replace_totals(&[total], details, origins));
+                for details in &candidates {
+                    if self.replace_totals(&[total], details, origins) {
+                        break;
+                    }
+                }
             }
         }
     }
@@ -181,10 +189,17 @@ impl Day<'_> {
     /// Without a common reference, the details are a batch of another format, or all the single entries that the
     /// format of the total lacks.
     fn merge_totals_by_amount(&mut self) {
-        let batches = self.groups(|line| (self.entry_size(line) > 1).then_some(line.entry));
+        let batches = self.groups(|line| if self.entry_size(line) > 1 { Some(line.entry) } else { None });
         let side = |line: &Line| digest((&line.formats, line.amount < 0));
-        let singles = self.groups(|line| (self.entry_size(line) == 1 && !line.is_batch_total).then(|| side(line)));
-        for mut totals in self.groups(|line| (line.is_batch_total && self.may_be_total(line)).then(|| side(line))) {
+        let singles = self.groups(|line| {
+            let is_single = self.entry_size(line) == 1 && !line.is_batch_total;
+            if is_single { Some(side(line)) } else { None }
+        });
+        let totals_by_side = self.groups(|line| {
+            let is_total = line.is_batch_total && self.may_be_total(line);
+            if is_total { Some(side(line)) } else { None }
+        });
+        for mut totals in totals_by_side {
             totals.retain(|&total| {
                 !batches.iter().any(|batch| {
                     !conflict(self.lines[total].entry_reference, self.lines[batch[0]].entry_reference)
@@ -192,7 +207,11 @@ impl Day<'_> {
                 })
             });
             for totals in totals.chunks(1).chain([&totals[..]]) {
-                singles.iter().any(|details| self.replace_totals(totals, details, FORMATS));
+                for details in &singles {
+                    if self.replace_totals(totals, details, FORMATS) {
+                        break;
+                    }
+                }
             }
         }
     }

@@ -58,7 +58,8 @@ impl Line {
 
     /// A digest of the amount and the effects, or of the text if there are none.
     pub(super) fn content(&self) -> u64 {
-        digest((self.amount, &self.effects, self.effects.is_empty().then_some(self.words)))
+        let words = if self.effects.is_empty() { Some(self.words) } else { None };
+        digest((self.amount, &self.effects, words))
     }
 
     /// The bank's most specific reference.

@@ -160,7 +160,11 @@ impl Entry {
     fn total(&self) -> Result<(Amount, String, bool), Stop> {
         let missing = |name: &str| invalid(self.item.line, format!("the entry has no `{name}`"));
         let (amount, currency) = self.item.amounts[0].clone().ok_or_else(|| missing("Amt"))?;
-        let is_debit = self.item.is_debit.or(self.is_fragment.then_some(false)).ok_or_else(|| missing("CdtDbtInd"))?;
+        let is_debit = match self.item.is_debit {
+            Some(is_debit) => is_debit,
+            None if self.is_fragment => false,
+            None => return Err(missing("CdtDbtInd")),
+        };
         Ok((amount.negated_if(is_debit), currency, is_debit))
     }
 
@@ -218,7 +222,8 @@ impl Entry {
         // Some banks describe a whole batch in one `TxDtls`, which repeats the entry's amount.
         let only_amount = self.latest.as_ref().and_then(|part| part.amount_in(&currency));
         let is_itemized = only_amount.is_some_and(|part| Some(part) != self.item.amount_in(&currency));
-        if self.transactions > 1 || self.declared > 1 && is_itemized {
+        let is_part_of_declared_batch = self.declared > 1 && is_itemized;
+        if self.transactions > 1 || is_part_of_declared_batch {
             self.emit_part(visit)?;
             if self.sum != amount {
                 let reason =
@@ -228,8 +233,9 @@ impl Entry {
         } else {
             let mut part = self.latest.take().unwrap_or_default();
             part.bank_ids.append(&mut self.item.bank_ids);
-            let is_batch_total =
-                self.declared > 1 || self.mentions_batch && part.remittance.is_empty() && !is_given(&part.reference);
+            let lacks_details = part.remittance.is_empty() && !is_given(&part.reference);
+            let is_undeclared_batch = self.mentions_batch && lacks_details;
+            let is_batch_total = self.declared > 1 || is_undeclared_batch;
             let mut booking = Booking { line: self.item.line, ..self.booking(part, amount, currency, is_batch_total) };
             booking.texts.push(self.item.remittance);
             booking.texts.extend(self.item.texts);
@@ -295,8 +301,11 @@ impl Statement {
 }
 
 pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Result<(), Stop> {
-    let (mut markup, mut open) = (Markup::new(text, false), Vec::<String>::new());
-    let (mut statement, mut entry, mut currency) = (Statement::default(), None::<Entry>, String::new());
+    let mut markup = Markup::new(text, false);
+    let mut open = Vec::<String>::new();
+    let mut statement = Statement::default();
+    let mut entry = None::<Entry>;
+    let mut currency = String::new();
     let mut number = 0;
     loop {
         let Token { text, tag, line } = markup.next()?;

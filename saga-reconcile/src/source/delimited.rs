@@ -27,7 +27,8 @@ impl Delimited {
     pub(super) fn each(&self, visit: Visit<'_>) -> Result<(), Error> {
         let remaining = Cell::new(MAX_ROW_BYTES);
         let text = Limited { text: self.text.read()?.chain(END.as_bytes()), remaining: &remaining };
-        let (mut reader, mut record) = (reader(text, self.separator), csv::StringRecord::new());
+        let mut reader = reader(text, self.separator);
+        let mut record = csv::StringRecord::new();
         let open_quote = |line| Error::line(line, "a quote opens here and is never closed");
         loop {
             let before = reader.position().line();

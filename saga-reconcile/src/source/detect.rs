@@ -68,7 +68,8 @@ pub(super) fn bank_format(start: &str) -> Result<Option<BankFormat>, Error> {
     let compact: String = start.chars().filter(|character| !character.is_whitespace()).take(2).collect();
     let other = match first {
         _ if is_swift && (has(":34F:") || has(":90D:") || has(":90C:")) => "an MT942 interim report",
-        _ if is_swift || has(":60F:") && has(":61:") => return Ok(Some(BankFormat::Mt940)),
+        _ if is_swift => return Ok(Some(BankFormat::Mt940)),
+        _ if has(":60F:") && has(":61:") => return Ok(Some(BankFormat::Mt940)),
         _ if first.starts_with("{1:") => "a SWIFT message other than MT940",
         _ if ["{\"", "[{", "[[", "[\"", "[]", "{}"].contains(&compact.as_str()) => "JSON",
         _ if first.starts_with("01,") && has("02,") && has("03,") => "a BAI2 file (BAI version 2)",

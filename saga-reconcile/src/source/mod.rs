@@ -100,7 +100,8 @@ impl Source {
 
     /// Returns the first `limit` rows, or fewer if they take more than 32 MiB.
     pub(crate) fn first(&self, limit: usize) -> Result<Vec<Row>, Error> {
-        let (mut rows, mut size) = (Vec::new(), 0);
+        let mut rows = Vec::new();
+        let mut size = 0;
         self.each(&mut |row| {
             size += row.cells.iter().map(|cell| size_of::<String>() + cell.len()).sum::<usize>();
             rows.push(row);

@@ -63,7 +63,9 @@ impl Statement {
             "60F" | "60M" if self.opening.is_some() => return Err(truncated(line, "the closing balance `:62F:`")),
             "60F" | "60M" => {
                 let (amount, currency) = balance(&text, line)?;
-                (self.is_open, self.opening, self.currency) = (true, Some(amount), currency);
+                self.is_open = true;
+                self.opening = Some(amount);
+                self.currency = currency;
             }
             "61" => {
                 let expected = "a statement line such as `2603140314C12,50NTRFNONREF`";
@@ -77,7 +79,8 @@ impl Statement {
             "62F" | "62M" => {
                 let opening = self.opening.ok_or_else(|| truncated(line, "the opening balance `:60F:`"))?;
                 check_balance(line, opening, self.sum, balance(&text, line)?.0)?;
-                period.closes(text.trim().get(1..7).filter(|_| tag == "62F").and_then(|day| booking_date(day, None)));
+                let final_day = if tag == "62F" { text.trim().get(1..7) } else { None };
+                period.closes(final_day.and_then(|day| booking_date(day, None)));
                 *self = Statement { continues: tag == "62M", ..Statement::default() };
             }
             _ => {}
@@ -169,7 +172,8 @@ fn add_details(booking: &mut Booking, details: &str) {
         // German business transaction codes: account closing, fees, commission and interest.
         let fee_codes = ["805?", "806?", "807?", "808?", "809?", "810?", "811?", "814?"];
         booking.is_fee |= fee_codes.iter().any(|code| details.starts_with(code));
-        let (mut remittance, mut others) = (String::new(), Vec::<String>::new());
+        let mut remittance = String::new();
+        let mut others = Vec::<String>::new();
         for (number, text) in fields {
             match (number, others.last_mut()) {
                 (20..=29 | 60..=63, _) => remittance.push_str(&text),
@@ -196,9 +200,22 @@ fn add_details(booking: &mut Booking, details: &str) {
     booking.texts = texts;
 }
 
+/// Splits a line such as `:20:STARTUMS` into its tag and the rest. Returns `None` if it starts with no known tag.
+fn split_tag(line: &str) -> Option<(&'static str, &str)> {
+    // The first field can share its line with the SWIFT envelope, or with the end of the previous message.
+    let start = line.split_once("{4:").map_or(line, |(_, rest)| rest);
+    let start = start.strip_prefix('-').filter(|rest| rest.starts_with(":20:")).unwrap_or(start);
+    let (tag, rest) = start.strip_prefix(':')?.split_once(':')?;
+    let tag = TAGS.into_iter().find(|known| *known == tag)?;
+    Some((tag, rest))
+}
+
 pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Result<(), Stop> {
-    let (mut text, mut buffer, mut line) = (Metered::new(text), String::new(), 0);
-    let (mut statement, mut field) = (Statement::default(), None::<Field>);
+    let mut text = Metered::new(text);
+    let mut buffer = String::new();
+    let mut line = 0;
+    let mut statement = Statement::default();
+    let mut field = None::<Field>;
     loop {
         buffer.clear();
         text.reset();
@@ -209,14 +226,11 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
             Err(error) => return Err(Error::file(error).into()),
         }
         let content = buffer.trim_matches(|character: char| character.is_control() || character == '\u{feff}');
-        // The first field can share its line with the SWIFT envelope, or with the end of the previous message.
-        let start = content.split_once("{4:").map_or(content, |(_, rest)| rest);
-        let start = start.strip_prefix('-').filter(|rest| rest.starts_with(":20:")).unwrap_or(start);
-        let tagged = start.strip_prefix(':').and_then(|rest| rest.split_once(':'));
-        let tagged = tagged.and_then(|(tag, rest)| Some((*TAGS.iter().find(|known| **known == tag)?, rest)));
-        // A time such as `10:20:30` looks like the tag `:20:` if the line is wrapped after the hour.
         let is_in_details = statement.is_open && field.as_ref().is_some_and(|field| field.tag == "86");
-        if let Some((tag, rest)) = tagged.filter(|(tag, _)| !(is_in_details && ["20", "21", "25", "28"].contains(tag)))
+        // A time such as `10:20:30` looks like the tag `:20:` if the line is wrapped after the hour.
+        let is_wrapped_time = |tag: &str| is_in_details && ["20", "21", "25", "28"].contains(&tag);
+        if let Some((tag, rest)) = split_tag(content)
+            && !is_wrapped_time(tag)
         {
             if let Some(field) = field.replace(Field { tag, line, text: rest.to_owned() }) {
                 statement.read_field(field, visit, period)?;

@@ -80,9 +80,12 @@ fn date(text: &str) -> Option<String> {
 }
 
 pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Result<(), Stop> {
-    let (mut markup, mut transaction) = (Markup::new(text, true), None::<Transaction>);
+    let mut markup = Markup::new(text, true);
+    let mut transaction = None::<Transaction>;
     // The value of an element is the text before the next tag, whether or not that is its end tag.
-    let (mut element, mut currency, mut is_complete) = (None::<(String, u64)>, String::new(), false);
+    let mut element = None::<(String, u64)>;
+    let mut currency = String::new();
+    let mut is_complete = false;
     // The total length of the start tags since the last end tag. The parser keeps those tags in memory.
     let mut unclosed = 0;
     loop {

@@ -70,12 +70,16 @@ fn other_format(names: &[String]) -> Option<&'static str> {
 
 /// Applies the limits to one XML file of the zip. Ignores syntax errors: calamine reports them if it needs the file.
 fn scan(part: impl Read, is_styles: bool) -> Result<(), Error> {
-    let (mut reader, mut buffer) = (quick_xml::Reader::from_reader(Metered::new(part)), Vec::new());
+    let mut reader = quick_xml::Reader::from_reader(Metered::new(part));
+    let mut buffer = Vec::new();
     reader.config_mut().check_end_names = false;
     reader.config_mut().expand_empty_elements = true;
     // `cell` is the depth of the current cell or string. All of its children count towards one size limit.
-    let (mut depth, mut cell) = (0_usize, None);
-    let (mut strings, mut sheets, mut styles) = (0, 0, 0);
+    let mut depth = 0_usize;
+    let mut cell = None;
+    let mut strings = 0;
+    let mut sheets = 0;
+    let mut styles = 0;
     loop {
         buffer.clear();
         match reader.read_event_into(&mut buffer) {

@@ -60,7 +60,8 @@ fn encoding(path: &Path, start: &[u8]) -> io::Result<&'static Encoding> {
         _ => {}
     }
     // Scan the whole file: the only non-ASCII character may be in the last line.
-    let (mut file, mut bytes) = (File::open(path)?, Vec::new());
+    let mut file = File::open(path)?;
+    let mut bytes = Vec::new();
     while file.by_ref().take(SAMPLE).read_to_end(&mut bytes)? > 0 {
         match std::str::from_utf8(&bytes) {
             Ok(_) => bytes.clear(),
@@ -80,7 +81,8 @@ struct LineFeeds<R> {
 impl<R: Read> Read for LineFeeds<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         loop {
-            let (read, mut kept) = (self.text.read(buffer)?, 0);
+            let read = self.text.read(buffer)?;
+            let mut kept = 0;
             for at in 0..read {
                 let byte = buffer[at];
                 if byte != b'\n' || !self.after_return {

@@ -49,7 +49,8 @@ impl Workbook {
 
     pub(super) fn each(&self, visit: Visit<'_>) -> Result<(), Error> {
         let mut book = open_xlsx(&self.path)?;
-        let (mut cells, mut row) = (book.worksheet_cells_reader(&self.sheet).map_err(damaged)?, Row::default());
+        let mut cells = book.worksheet_cells_reader(&self.sheet).map_err(damaged)?;
+        let mut row = Row::default();
         let mut size = 0;
         while let Some(cell) = cells.next_cell().map_err(damaged)? {
             let (line, column) = (u64::from(cell.get_position().0) + 1, cell.get_position().1 as usize);
