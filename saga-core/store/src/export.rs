@@ -112,12 +112,86 @@ struct Settled {
 #[serde(transparent)]
 struct Body(Box<RawValue>);
 
+impl Line {
+    /// Checks the version before it parses the other fields, which may differ in another format.
+    fn parse(text: &str) -> Result<Line, String> {
+        #[derive(Deserialize)]
+        struct Versioned {
+            format: u32,
+        }
+        // An editor may have added a byte order mark.
+        let text = text.trim_start_matches('\u{feff}');
+        let unreadable = |_: serde_json::Error| {
+            "not an exported run: expected a file that `saga store archive` or `saga run journal --open` wrote"
+                .to_owned()
+        };
+        let Versioned { format } = serde_json::from_str(text).map_err(unreadable)?;
+        if format != FORMAT {
+            return Err(format!("it has the format {format}, but this version of the library reads format {FORMAT}"));
+        }
+        serde_json::from_str(text).map_err(unreadable)
+    }
+}
+
+impl Entry {
+    fn from_stored(stored: StoredEntry) -> serde_json::Result<Entry> {
+        let StoredEntry { sequence, at, kind, call, step, body } = stored;
+        Ok(Entry { sequence, at, kind, call, step, body: Body::of(&body)? })
+    }
+
+    fn into_stored(self) -> Result<StoredEntry, String> {
+        let Entry { sequence, at, kind, call, step, body } = self;
+        Ok(StoredEntry { sequence, at, kind, call, step, body: body.bytes()? })
+    }
+}
+
+impl Item {
+    fn from_stored(stored: InboxItem) -> serde_json::Result<Item> {
+        let InboxItem { number, at, body, by, note } = stored;
+        Ok(Item { number, at, by, note, body: Body::of(&body)? })
+    }
+
+    fn into_stored(self) -> Result<InboxItem, String> {
+        let Item { number, at, by, note, body } = self;
+        Ok(InboxItem { number, at, body: body.bytes()?, by, note })
+    }
+}
+
+impl Review {
+    fn from_row(row: ReviewRow) -> Review {
+        let ReviewRow { review, call, step, reason, owner, level, last, first, actions, opened, settled, .. } = row;
+        let settled = settled.map(|(decision, by, at)| Settled { decision, by, at });
+        Review { review, call, step, reason, owner, level, last, first, actions, opened, settled }
+    }
+
+    fn into_row(self, run: RunId, saga: String) -> ReviewRow {
+        let Review { review, call, step, reason, owner, level, last, first, actions, opened, settled } = self;
+        let settled = settled.map(|Settled { decision, by, at }| (decision, by, at));
+        ReviewRow {
+            run,
+            saga,
+            review,
+            call,
+            step,
+            reason,
+            owner,
+            level,
+            last,
+            first,
+            actions,
+            opened,
+            requested: None,
+            settled,
+        }
+    }
+}
+
 impl Body {
     fn of(bytes: &[u8]) -> serde_json::Result<Body> {
-        let is_a_line =
-            bytes.starts_with(b"{") && bytes.ends_with(b"}") && !bytes.contains(&b'\n') && !bytes.contains(&b'\r');
+        let is_object = bytes.starts_with(b"{") && bytes.ends_with(b"}");
+        let is_single_line = || !bytes.contains(&b'\n') && !bytes.contains(&b'\r');
         match serde_json::from_slice(bytes) {
-            Ok(json) if is_a_line => Ok(Body(json)),
+            Ok(json) if is_object && is_single_line() => Ok(Body(json)),
             _ => serde_json::value::to_raw_value(&BASE64.encode(bytes)).map(Body),
         }
     }
@@ -160,7 +234,11 @@ impl ExportedRun {
         let key = if is_key_taken { rules::retired_key(key, *run) } else { key.clone() };
         let row = RunRow { key, fence: 0, worker: None, due: None, claims: 0, quarantined: None, ..self.row.clone() };
         let mut reviews = self.reviews.clone();
-        reviews.iter_mut().filter(|review| review.settled.is_none()).for_each(|review| review.actions.clear());
+        for review in &mut reviews {
+            if review.settled.is_none() {
+                review.actions.clear();
+            }
+        }
         Changes {
             created: vec![LoadedRun { row, input_digest: input_digest.to_owned(), cancel: None, aside: None }],
             entries: self.journal.iter().map(|entry| (*run, entry.clone())).collect(),
@@ -189,17 +267,6 @@ impl ExportedRun {
         let RunRow {
             run, tenant, key, definition, owner, state, step, why, error, past_pivot, created, updated, ..
         } = self.row.clone();
-        let entry = |StoredEntry { sequence, at, kind, call, step, body }: StoredEntry| {
-            Ok(Entry { sequence, at, kind, call, step, body: Body::of(&body)? })
-        };
-        let item = |InboxItem { number, at, body, by, note }: InboxItem| {
-            Ok(Item { number, at, by, note, body: Body::of(&body)? })
-        };
-        let review = |row: ReviewRow| {
-            let ReviewRow { review, call, step, reason, owner, level, last, first, actions, opened, settled, .. } = row;
-            let settled = settled.map(|(decision, by, at)| Settled { decision, by, at });
-            Review { review, call, step, reason, owner, level, last, first, actions, opened, settled }
-        };
         serde_json::to_string(&Line {
             format: FORMAT,
             run,
@@ -216,9 +283,9 @@ impl ExportedRun {
             past_pivot,
             created,
             updated,
-            journal: self.journal.iter().cloned().map(entry).collect::<serde_json::Result<_>>()?,
-            reviews: self.reviews.iter().cloned().map(review).collect(),
-            unread: self.unread.iter().cloned().map(item).collect::<serde_json::Result<_>>()?,
+            journal: self.journal.iter().cloned().map(Entry::from_stored).collect::<serde_json::Result<_>>()?,
+            reviews: self.reviews.iter().cloned().map(Review::from_row).collect(),
+            unread: self.unread.iter().cloned().map(Item::from_stored).collect::<serde_json::Result<_>>()?,
             definition: self.machine.as_ref().map(|machine| Body::of(machine.as_bytes())).transpose()?,
         })
     }
@@ -228,50 +295,15 @@ impl ExportedRun {
     /// # Errors
     /// Fails if the line is not an exported run in a supported format. The message never quotes the line.
     pub fn from_line(text: &str) -> Result<ExportedRun, String> {
-        #[derive(Deserialize)]
-        struct Versioned {
-            format: u32,
-        }
-        let text = text.trim_start_matches('\u{feff}');
-        let unreadable = |_: serde_json::Error| {
-            "not an exported run: expected a file that `saga store archive` or `saga run journal --open` wrote"
-                .to_owned()
-        };
-        let Versioned { format } = serde_json::from_str(text).map_err(unreadable)?;
-        if format != FORMAT {
-            return Err(format!("it has the format {format}, but this version of the library reads format {FORMAT}"));
-        }
-        let line: Line = serde_json::from_str(text).map_err(unreadable)?;
+        let line = Line::parse(text)?;
         let Line {
             run, tenant, key, saga, version, owner, state, step, why, error, past_pivot, created, updated, ..
         } = line;
         let fingerprint = Fingerprint(u64::from_str_radix(&line.fingerprint, 16).map_err(|error| error.to_string())?);
-        let entry = |Entry { sequence, at, kind, call, step, body }| {
-            Ok(StoredEntry { sequence, at, kind, call, step, body: body.bytes()? })
-        };
-        let item = |Item { number, at, by, note, body }| Ok(InboxItem { number, at, body: body.bytes()?, by, note });
-        let review = |Review { review, call, step, reason, owner, level, last, first, actions, opened, settled }| {
-            let (saga, settled) = (saga.clone(), settled.map(|Settled { decision, by, at }| (decision, by, at)));
-            ReviewRow {
-                run,
-                saga,
-                review,
-                call,
-                step,
-                reason,
-                owner,
-                level,
-                last,
-                first,
-                actions,
-                opened,
-                requested: None,
-                settled,
-            }
-        };
-        let reviews = line.reviews.into_iter().map(review).collect();
-        let journal: Vec<StoredEntry> = line.journal.into_iter().map(entry).collect::<Result<_, String>>()?;
-        let unread: Vec<InboxItem> = line.unread.into_iter().map(item).collect::<Result<_, String>>()?;
+        let reviews = line.reviews.into_iter().map(|review| review.into_row(run, saga.clone())).collect();
+        let journal: Vec<StoredEntry> =
+            line.journal.into_iter().map(Entry::into_stored).collect::<Result<_, String>>()?;
+        let unread: Vec<InboxItem> = line.unread.into_iter().map(Item::into_stored).collect::<Result<_, String>>()?;
         let row = RunRow {
             run,
             tenant,
