@@ -29,11 +29,14 @@ impl Stage {
 
     /// Returns the stage of a run, given its state, whether it has accepted a cancel, and its fence.
     pub fn of(state: State, cancel_requested: bool, fence: u64) -> Stage {
-        match state {
-            _ if state == State::Unwinding || cancel_requested => Stage::Unwinding,
-            _ if fence > 0 => Stage::Started,
-            State::Running => Stage::New,
-            _ => Stage::Scheduled,
+        if state == State::Unwinding || cancel_requested {
+            Stage::Unwinding
+        } else if fence > 0 {
+            Stage::Started
+        } else if state == State::Running {
+            Stage::New
+        } else {
+            Stage::Scheduled
         }
     }
 

@@ -96,7 +96,8 @@ impl FromColumns for LoadedRun {
         let (cancel, length, inbox_last): (Option<u64>, _, _) = from.get()?;
         let ((fence, worker, due, claims), quarantined) = from.get()?;
         // A later release may have written a reason that this one does not know.
-        let (aside, updated) = (from.get().unwrap_or(None), from.get()?);
+        let aside = from.get().unwrap_or(None);
+        let updated = from.get()?;
         let row = RunRow {
             run,
             tenant,
@@ -139,9 +140,13 @@ impl FromColumns for ReservedRow {
     const WIDTH: usize = Message::WIDTH;
 
     fn read(from: &mut Columns<'_>) -> Result<ReservedRow, InvalidColumn> {
-        let (message, id) = (from.clone().get().map_err(|cause| cause.to_string()), from.get()?);
+        // Read the columns twice: first as a whole message, which may fail, and then only `id` and `attempt`.
+        let message = from.clone().get::<Message>().map_err(|cause| cause.to_string());
+        let id = from.get()?;
+        // Skip `key`, `number`, `topic` and `body`.
         from.skip::<(String, u64, String, Vec<u8>)>();
-        Ok(ReservedRow { delivery: Delivery { message: id, attempt: from.get()? }, message })
+        let attempt = from.get()?;
+        Ok(ReservedRow { delivery: Delivery { message: id, attempt }, message })
     }
 }
 
@@ -158,8 +163,11 @@ impl FromColumns for UndeliveredRow {
     const WIDTH: usize = 9;
 
     fn read(from: &mut Columns<'_>) -> Result<UndeliveredRow, InvalidColumn> {
-        let (message, key, topic) = (from.get()?, from.lossy_text(), from.lossy_text());
-        let (size, written) = (from.get()?, from.get().unwrap_or(Timestamp(0)));
+        let message = from.get()?;
+        let key = from.lossy_text();
+        let topic = from.lossy_text();
+        let size = from.get()?;
+        let written = from.get().unwrap_or(Timestamp(0));
         let (attempts, error, dead_since, holds_key) = from.get()?;
         Ok(UndeliveredRow { message, key, topic, size, written, attempts, error, dead_since, holds_key })
     }
@@ -206,6 +214,7 @@ impl FromColumns for OpenReview {
     const WIDTH: usize = ReviewRow::WIDTH + 2;
 
     fn read(from: &mut Columns<'_>) -> Result<OpenReview, InvalidColumn> {
+        // Peek at the first two columns, which identify the review even if the rest of its row is damaged.
         let (run, review) = from.clone().get()?;
         let log =
             |cause: &InvalidColumn| tracing::warn!(target: "saga_core::store", %run, %cause, "cannot read a review");
@@ -234,7 +243,8 @@ impl FromColumns for Quarantined {
 
 impl ToColumns for AuditEntry {
     fn write(&self, out: &mut dyn ColumnWriter) {
-        let (recorded, record) = (&self.recorded, &self.recorded.deed);
+        let recorded = &self.recorded;
+        let record = &recorded.deed;
         (recorded.number, &record.actor.id, &record.action, record.run, record.batch).write(out);
         (recorded.refused.is_some(), &self.text, &self.hash).write(out);
     }

@@ -85,16 +85,23 @@ pub(in crate::backend) async fn commit_in_transactions<B: Backend + ?Sized>(
 
 /// Changes a schedule and starts its runs. Returns `false` if the stored plan differs from `write.expected`.
 async fn write_schedule<T: Transaction>(tx: &mut T, write: &ScheduleWrite) -> Result<bool, T::Error> {
-    if load::<_, String>(tx, Load::SchedulePlan(write.name.clone())).await?.pop() != write.expected {
+    let stored_plan: Option<String> = load(tx, Load::SchedulePlan(write.name.clone())).await?.pop();
+    if stored_plan != write.expected {
         return Ok(false);
     }
     let failed = |refused: Refused| StoreError::Unavailable(refused.to_string());
-    write.record.iter().try_for_each(limits::deed).map_err(failed)?;
+    if let Some(record) = &write.record {
+        limits::deed(record).map_err(failed)?;
+    }
     let starts: Vec<Write> = write.starts.iter().cloned().map(Write::Create).collect();
     let mut touched = Touched::default();
-    starts.iter().for_each(|start| touched.add(start));
+    for start in &starts {
+        touched.add(start);
+    }
     let (mut set, now) = load_set(tx, touched).await?;
-    starts.into_iter().try_for_each(|start| ScheduleWrite::started(set.write(start, now))).map_err(failed)?;
+    for start in starts {
+        ScheduleWrite::started(set.write(start, now)).map_err(failed)?;
+    }
     let mutation = match write.row.clone() {
         Some(row) if write.expected.is_some() => Mutation::UpdateSchedule(row),
         Some(row) => Mutation::AddSchedule(row),
@@ -134,9 +141,11 @@ async fn take_notices<T: Transaction>(tx: &mut T, backoff: Duration, limit: u32)
 /// Records that a notice was sent, unless the review has since been settled, reopened or escalated. `due` is the time
 /// of the next reminder, which is scheduled even if another worker has already reported this notice as sent.
 async fn finish_notice<T: Transaction>(tx: &mut T, notice: &Notice, due: Option<Timestamp>) -> Result<(), T::Error> {
-    let (run, review) = (notice.run, notice.review);
-    if let Some(OpenReview { row: Some(row), attempts, .. }) = load(tx, Load::OpenReview { run, review }).await?.pop()
-        && (&row.owner, row.opened) == (&notice.owner, notice.opened)
+    let Notice { run, review, .. } = *notice;
+    let open: Option<OpenReview> = load(tx, Load::OpenReview { run, review }).await?.pop();
+    if let Some(OpenReview { row: Some(row), attempts, .. }) = open
+        && row.owner == notice.owner
+        && row.opened == notice.opened
     {
         // A reminder starts a new backoff.
         let attempts = if due.is_some() { 0 } else { attempts };

@@ -142,22 +142,27 @@ pub async fn execute<T: Transaction>(
     tx: &mut T,
     operations: &[impl Borrow<Operation>],
 ) -> Result<Vec<Result<Outcome, Refused>>, T::Error> {
-    let mut touched = Touched::default();
     // Lock and load what the operations need.
-    operations.iter().for_each(|operation| operation.borrow().touch(&mut touched));
+    let mut touched = Touched::default();
+    for operation in operations {
+        operation.borrow().touch(&mut touched);
+    }
     let (mut set, now) = load_set(tx, touched).await?;
     let changes: Vec<_> = operations.iter().filter_map(|operation| operation.borrow().register_change()).collect();
     let mut registers = RegisterChanges::load(tx, &changes).await?;
     let mut results = Vec::with_capacity(operations.len());
     let mut turns = NextTurns::default();
     let mut workers: HashMap<Duration, Vec<WorkerRow>> = HashMap::new();
+    // For each operation, the run that it starts under a key that no stored run has, if any.
     let start_in = |operation| set.with_free_key(Operation::as_write(operation)?);
     let starts = Vec::from_iter(operations.iter().map(Borrow::borrow).map(start_in));
     let keys = Vec::from_iter(starts.iter().flatten().map(|new| (&*new.tenant, &*new.key)));
-    let keys = key_registers(tx, keys).await?;
+    let key_policy = key_registers(tx, keys).await?;
     // Apply each operation in memory. The key policy may refuse a start first, as for the key of a purged run.
     for (operation, start) in operations.iter().zip(starts) {
-        if let Some(Err(refused)) = start.map(|new| keys.check_start(new, now)) {
+        if let Some(new) = start
+            && let Err(refused) = key_policy.check_start(new, now)
+        {
             results.push(Err(refused));
             continue;
         }
@@ -194,12 +199,16 @@ fn write_with_extras(
     Extras { claim, register }: &Extras,
     now: Timestamp,
 ) -> Result<Outcome, Refused> {
-    register.iter().try_for_each(|change| registers.check(change))?;
+    if let Some(change) = register {
+        registers.check(change)?;
+    }
     let (written, deliveries) = match claim {
         Some(claim) => set.write_and_claim(write.clone(), claim, now)?,
         None => (set.write(write.clone(), now)?, Vec::new()),
     };
-    register.iter().for_each(|change| registers.apply(change, &written));
+    if let Some(change) = register {
+        registers.apply(change, &written);
+    }
     Ok(Outcome::Delivered(written, deliveries))
 }
 
@@ -235,7 +244,8 @@ impl NextTurns {
         now: Timestamp,
     ) -> Result<Written, Refused> {
         let ended = &set.get(append.run)?.row;
-        let (tenant, key) = (ended.tenant.clone(), ended.key.clone());
+        let tenant = ended.tenant.clone();
+        let key = ended.key.clone();
         // On a retry the next turn already exists. `end_turn` must then report that this turn has ended.
         if set.get(next.run).is_ok() && !ended.state.is_terminal() {
             return Err(rules::identity_taken(next.run));
@@ -287,8 +297,11 @@ pub(super) async fn load_set<T: Transaction>(
     let ids: Vec<(RunId, String)> = once.into_iter().filter(|(run, _)| has_inbox(run)).collect();
     if !pending.is_empty() || !ids.is_empty() {
         let items: Vec<(RunId, LoadedItem)> = load(tx, Load::Items { pending, ids }).await?;
+        // An item can be both pending and found by its ID. The map removes such duplicates.
         let distinct = BTreeMap::from_iter(items.into_iter().map(|(run, item)| ((run, item.number), item)));
-        distinct.into_iter().for_each(|((run, _), item)| set.load_item(run, item));
+        for ((run, _), item) in distinct {
+            set.load_item(run, item);
+        }
     }
     // An append may settle the review of a quarantined run, and abandoning the run writes after its last stored entry.
     // So load its reviews and the real end of its journal.
@@ -300,7 +313,9 @@ pub(super) async fn load_set<T: Transaction>(
     }
     if !reviews.is_empty() {
         let reviews: Vec<(ReviewRow, Option<ToTell>)> = load(tx, Load::Reviews(Vec::from_iter(reviews))).await?;
-        reviews.into_iter().for_each(|(review, notice)| set.load_review(review, notice));
+        for (review, notice) in reviews {
+            set.load_review(review, notice);
+        }
     }
     Ok((set, now))
 }

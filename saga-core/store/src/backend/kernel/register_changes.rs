@@ -22,7 +22,7 @@ impl RegisterChanges {
             RegisterChange::Delete { .. } => None,
         };
         let names: Vec<String> = changes.iter().filter_map(added).collect();
-        let used = if names.is_empty() { names } else { load(tx, Load::UsedRegisterPrefixes(names)).await? };
+        let used = if names.is_empty() { Vec::new() } else { load(tx, Load::UsedRegisterPrefixes(names)).await? };
         Ok(RegisterChanges { used: used.into_iter().collect(), ..RegisterChanges::default() })
     }
 
@@ -53,7 +53,8 @@ impl RegisterChanges {
 
     pub(super) async fn store<T: Transaction>(self, tx: &mut T) -> Result<(), T::Error> {
         if !self.added.is_empty() || !self.deleted.is_empty() {
-            let (add, delete) = (self.added.into_iter().collect(), self.deleted.into_iter().collect());
+            let add = self.added.into_iter().collect();
+            let delete = self.deleted.into_iter().collect();
             tx.apply(&Mutation::ChangeRegisters { add, delete }).await?;
         }
         Ok(())

@@ -191,7 +191,9 @@ async fn removable<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<Vec<Re
         }
     }
     for entry in reader.rows_for::<_, StoredEntry>(&runs, Query::BlobUses).await? {
-        needed.extend(String::from_utf8_lossy(&entry.body).split('"').filter_map(|text| text.parse::<RunId>().ok()));
+        // An open run uses the blobs of each run whose ID appears in quotes in this entry.
+        let body = String::from_utf8_lossy(&entry.body);
+        needed.extend(body.split('"').filter_map(|text| text.parse::<RunId>().ok()));
     }
     needed.extend(in_open_recovery(reader, ended).await?);
     needed.extend(in_open_families(reader, ended).await?);
@@ -220,7 +222,8 @@ async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result
     while !upwards.is_empty() {
         let found = read_parents(reader, &upwards).await?;
         parents.extend(&found);
-        upwards = Vec::from_iter(found.into_values().filter(|run| !parents.contains_key(run)).collect::<HashSet<_>>());
+        let unvisited: HashSet<RunId> = found.into_values().filter(|run| !parents.contains_key(run)).collect();
+        upwards = Vec::from_iter(unvisited);
     }
     let ancestors = Vec::from_iter(parents.values().copied().collect::<HashSet<_>>());
     let ended_ancestors: HashSet<RunId> = HashSet::from_iter(reader.rows_for(&ancestors, Query::EndedRuns).await?);
@@ -304,11 +307,13 @@ async fn first_turns<R: Reader>(
     let began: Vec<(RunId, StoredEntry)> =
         reader.rows_for(&turns, |runs| Query::EntriesOfKind { runs, kind: "turn_began" }).await?;
     let later: HashSet<RunId> = began.into_iter().map(|(run, _)| run).collect();
-    Ok(open_turn_of
-        .iter()
-        .filter(|(turn, open)| !later.contains(turn) && later.contains(open))
-        .map(|(turn, _)| *turn)
-        .collect())
+    let mut firsts = HashSet::new();
+    for (turn, open_turn) in open_turn_of {
+        if !later.contains(turn) && later.contains(open_turn) {
+            firsts.insert(*turn);
+        }
+    }
+    Ok(firsts)
 }
 
 /// Returns the ended turns from which `ask_once` may still read an answer.

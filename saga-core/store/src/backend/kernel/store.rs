@@ -1,4 +1,7 @@
 //! The store traits, implemented as queries, mutations, operations and jobs of a backend.
+//!
+//! A *query* is a read, and a *mutation* is a write that needs no rules. An *operation* is a change to a run, which the
+//! rules may refuse. A *job* is the work of one transaction.
 
 use super::actions::Action;
 use super::jobs::{Job, Work};
@@ -213,14 +216,18 @@ impl<B: Backend> Store for Kernel<B> {
         &self,
         mut reviews: Vec<(RunId, u32, Timestamp)>,
     ) -> StoreFuture<'_, Vec<(RunId, u32, Timestamp)>> {
-        let (mut reader, runs) = (self, Vec::from_iter(reviews.iter().map(|(run, ..)| *run)));
+        let mut reader = self;
+        let runs = Vec::from_iter(reviews.iter().map(|(run, ..)| *run));
         Box::pin(async move {
             let open: Vec<OpenReview> = reader.rows_for(&runs, Query::OpenReviews).await?;
             let open: HashMap<_, _> = open.into_iter().map(|open| ((open.run, open.review), open.row)).collect();
-            // A review has ended if it is not open, or if the open one with its number has another opening time. One
-            // that cannot be decoded counts as open.
-            reviews.retain(|(run, review, opened)| {
-                open.get(&(*run, *review)).is_none_or(|row| row.as_ref().is_some_and(|row| row.opened != *opened))
+            reviews.retain(|(run, review, opened)| match open.get(&(*run, *review)) {
+                // No open review has this number.
+                None => true,
+                // If the opening times differ, a later review has replaced this one.
+                Some(Some(row)) => row.opened != *opened,
+                // A review that cannot be decoded counts as open.
+                Some(None) => false,
             });
             Ok(reviews)
         })
@@ -259,20 +266,23 @@ impl<B: Backend> Store for Kernel<B> {
             }
             let operations = runs.iter().map(|run| Operation(Kind::Orphan(*run, grace))).collect();
             let results = self.backend.commit(operations).await?;
-            let with_result = |is_ok: bool| {
-                Vec::from_iter(
-                    runs.iter().zip(&results).filter(|(_, result)| result.is_ok() == is_ok).map(|(run, _)| *run),
-                )
-            };
+            let mut quarantined = Vec::new();
+            let mut refused = Vec::new();
+            for (run, result) in runs.iter().zip(&results) {
+                if result.is_ok() {
+                    quarantined.push(*run);
+                } else {
+                    refused.push(*run);
+                }
+            }
             // A run may have been refused because its row cannot be decoded. Only the backend can quarantine it then.
-            let refused = with_result(false);
             // An older backend does not support this, which must not hide the runs that were quarantined.
             if !refused.is_empty()
                 && let Err(error) = self.apply(Mutation::QuarantineUndecodable(refused)).await
             {
                 tracing::warn!(target: "saga_core::store", %error, "cannot check runs without a worker for damaged rows");
             }
-            Ok(with_result(true))
+            Ok(quarantined)
         })
     }
 
@@ -281,8 +291,12 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
-        let (worker, sorted, retention) = (worker.clone(), distinct(definitions.clone()), rules::FORGET_WORKERS);
-        let enrolled = self.apply(Mutation::EnrollWorker { worker, definitions: sorted, lease, retention });
+        let enrolled = self.apply(Mutation::EnrollWorker {
+            worker: worker.clone(),
+            definitions: distinct(definitions.clone()),
+            lease,
+            retention: rules::FORGET_WORKERS,
+        });
         Box::pin(async move {
             enrolled.await?;
             self.all(Query::OtherFingerprints(definitions)).await
@@ -339,7 +353,11 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn supports(&self, capability: Capability) -> StoreFuture<'_, bool> {
-        Box::pin(ready(Ok(capability != Capability::KeyPolicy || self.backend.enforces_key_policy())))
+        let is_supported = match capability {
+            Capability::KeyPolicy => self.backend.enforces_key_policy(),
+            _ => true,
+        };
+        Box::pin(ready(Ok(is_supported)))
     }
 
     fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
@@ -361,6 +379,7 @@ impl<B: Backend> Store for Kernel<B> {
     fn health(&self) -> StoreFuture<'_, Health> {
         then(self.all(Query::Health), |rows| {
             let health: Health = only(rows)?;
+            // The backend may omit the states without runs, and return the others in any order.
             let count = |state| health.runs.iter().copied().find(|(found, _)| *found == state).unwrap_or((state, 0));
             Ok(Health { runs: State::ALL.map(count).to_vec(), ..health })
         })
@@ -386,6 +405,7 @@ impl<B: Backend> OperatorStore for Kernel<B> {
     }
 
     fn audit(&self, filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
+        // In descending order, a cursor of 0 means "from the newest". Backends get an upper bound instead.
         let after = if filter.newest_first && after == 0 { i64::MAX.unsigned_abs() } else { after };
         self.all(Query::Audit { filter, after, limit: capped(limit) })
     }
