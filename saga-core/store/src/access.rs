@@ -41,9 +41,10 @@ impl Access {
     /// Returns what both `self` and `other` allow.
     #[must_use]
     pub fn within(&self, other: &Access) -> Access {
-        let both = |one: Option<&BTreeSet<String>>, other: Option<&BTreeSet<String>>| match (one, other) {
-            (Some(one), Some(other)) => Some(one & other),
-            _ => one.or(other).cloned(),
+        // `None` allows every name, so the other side decides.
+        let both = |left: Option<&BTreeSet<String>>, right: Option<&BTreeSet<String>>| match (left, right) {
+            (Some(left), Some(right)) => Some(left & right),
+            _ => left.or(right).cloned(),
         };
         Access { tenants: both(self.tenants(), other.tenants()), owners: both(self.owners(), other.owners()) }
     }

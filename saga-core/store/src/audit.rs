@@ -74,7 +74,8 @@ impl AuditRecord {
     /// Returns a readable description of the action, such as `cancel` or `escalate to legal`. It is empty for a note,
     /// which consists only of its reason.
     pub fn in_words(&self) -> String {
-        let (action, detail) = (self.action.replace('_', " "), &self.detail);
+        let action = self.action.replace('_', " ");
+        let detail = &self.detail;
         match action.as_str() {
             "note" => String::new(),
             "withdraw" if detail.starts_with(&format!("what {} proposed", self.actor.id)) => {

@@ -72,7 +72,8 @@ pub async fn declared(store: &dyn Store) -> Result<BTreeSet<String>, StoreError>
     let workers = store.workers().await?;
     let mut rows = store.descriptions().await?;
     rows.retain(|row| {
-        row.open > 0 || workers.is_empty() || workers.iter().any(|worker| worker.definitions.contains(&row.definition))
+        let has_worker = || workers.iter().any(|worker| worker.definitions.contains(&row.definition));
+        row.open > 0 || workers.is_empty() || has_worker()
     });
     Ok(rows.iter().filter_map(|row| Values::read(&row.machine)).flat_map(|values| values.breakers).collect())
 }

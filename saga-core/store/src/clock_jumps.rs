@@ -30,8 +30,12 @@ impl Pace {
             // The time that the clock should show by now. If it is over a quarter of a lease ahead of that, it has
             // jumped: use the expected time until one lease has passed since the jump was first seen.
             let expected = seen.at.plus(steady.saturating_sub(seen.steady));
-            if now > expected.plus(lease / 4) && steady.saturating_sub(*seen.ahead.get_or_insert(steady)) < lease {
-                return expected;
+            let has_jumped = now > expected.plus(lease / 4);
+            if has_jumped {
+                let jump_seen_at = *seen.ahead.get_or_insert(steady);
+                if steady.saturating_sub(jump_seen_at) < lease {
+                    return expected;
+                }
             }
         }
         *seen = Some(Seen { at: now, steady, ahead: None });

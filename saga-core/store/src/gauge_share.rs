@@ -13,7 +13,8 @@ impl GaugeShare {
     /// Replaces the value of this share, which saturates at `u32::MAX`.
     pub fn set(&mut self, value: impl TryInto<u32>) {
         let value = value.try_into().unwrap_or(u32::MAX);
-        self.0.increment(f64::from(value) - f64::from(std::mem::replace(&mut self.1, value)));
+        let previous = std::mem::replace(&mut self.1, value);
+        self.0.increment(f64::from(value) - f64::from(previous));
     }
 }
 

@@ -11,9 +11,11 @@ pub async fn journals(store: &(impl Store + ?Sized), rows: &[RunRow]) -> Result<
     let mut journals = store.journals(rows.iter().map(|row| row.run).collect(), FIRST_PAGE).await?;
     journals.resize(rows.len(), Vec::new());
     for (journal, row) in journals.iter_mut().zip(rows) {
-        while let after = journal.last().map_or(0, |last| last.sequence)
-            && after < row.length
-        {
+        loop {
+            let after = journal.last().map_or(0, |last| last.sequence);
+            if after >= row.length {
+                break;
+            }
             let page = store.journal(row.run, after, limits::LONGEST_BATCH).await?;
             if page.is_empty() {
                 break;

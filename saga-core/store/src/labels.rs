@@ -32,12 +32,17 @@ impl LabelFilter {
     /// Creates a range condition. `of` converts a number to the label's type.
     #[doc(hidden)]
     pub fn within(name: &str, from: Bound<i128>, to: Bound<i128>, of: fn(i128) -> LabelValue) -> LabelFilter {
-        let end = |bound: Bound<i128>, inwards: i128, open: i128| match bound {
+        let first = match from {
             Bound::Included(value) => value,
-            Bound::Excluded(value) => value.saturating_add(inwards),
-            Bound::Unbounded => open,
+            Bound::Excluded(value) => value.saturating_add(1),
+            Bound::Unbounded => i128::MIN,
         };
-        LabelFilter { ranges: vec![(of(end(from, 1, i128::MIN)).term(name), of(end(to, -1, i128::MAX)).term(name))] }
+        let last = match to {
+            Bound::Included(value) => value,
+            Bound::Excluded(value) => value.saturating_sub(1),
+            Bound::Unbounded => i128::MAX,
+        };
+        LabelFilter { ranges: vec![(of(first).term(name), of(last).term(name))] }
     }
 
     /// Like parsing `name=value`, but also matches the value with each word in lower case, in upper case or
@@ -52,8 +57,10 @@ impl LabelFilter {
         let mut spellings = BTreeSet::from([String::new()]);
         let mut varied = 0;
         while let Some(word) = words.next() {
-            let group: Vec<&str> =
-                [word].into_iter().chain(words.by_ref().take(if varied < 3 { 0 } else { usize::MAX })).collect();
+            let mut group = vec![word];
+            if varied >= 3 {
+                group.extend(words.by_ref());
+            }
             varied += usize::from(word.chars().any(char::is_alphabetic));
             let cases = [str::to_lowercase, str::to_uppercase, capitalize];
             let endings = cases.map(|case| group.iter().map(|word| case(word)).collect::<String>());
@@ -88,17 +95,20 @@ impl FromStr for LabelFilter {
 
     fn from_str(text: &str) -> Result<LabelFilter, BadLabelFilter> {
         let (name, rest) = text.split_at(text.find(['=', '<', '>']).ok_or(BadLabelFilter)?);
-        let (sign, value) = rest.split_at(if rest.starts_with(">=") || rest.starts_with("<=") { 2 } else { 1 });
-        let (name, value) = (name.trim(), value.trim());
+        let sign_length = if rest.starts_with(">=") || rest.starts_with("<=") { 2 } else { 1 };
+        let (sign, value) = rest.split_at(sign_length);
+        let name = name.trim();
+        let value = value.trim();
         if name.is_empty() || !name.chars().all(|c| c.is_alphanumeric() || c == '_') {
             return Err(BadLabelFilter);
         }
-        let number = value.parse().ok().map(|number| (number, LabelValue::Number as fn(i128) -> LabelValue));
-        let ordered = number.or_else(|| Some((instant(value)?.0.into(), time)));
+        let ordered = parse_ordered(value);
         if sign == "=" {
             // The label's type is unknown here, and a text label may look like a number.
             let mut filter = LabelFilter::is(name, LabelValue::Text(value.to_owned()));
-            filter.ranges.extend(ordered.into_iter().flat_map(|(value, of)| LabelFilter::is(name, of(value)).ranges));
+            if let Some((number, of)) = ordered {
+                filter.ranges.extend(LabelFilter::is(name, of(number)).ranges);
+            }
             return Ok(filter);
         }
         let (value, of) = ordered.ok_or(BadLabelFilter)?;
@@ -106,6 +116,18 @@ impl FromStr for LabelFilter {
         let (from, to) = if sign.starts_with('>') { (bound, Bound::Unbounded) } else { (Bound::Unbounded, bound) };
         Ok(LabelFilter::within(name, from, to, of))
     }
+}
+
+/// Converts a number to a label value of one type.
+type ToLabel = fn(i128) -> LabelValue;
+
+/// Parses a value that has an order: an integer, or else a timestamp, whose number is its microseconds.
+fn parse_ordered(text: &str) -> Option<(i128, ToLabel)> {
+    if let Ok(number) = text.parse::<i128>() {
+        return Some((number, LabelValue::Number as ToLabel));
+    }
+    let micros = i128::from(instant(text)?.0);
+    Some((micros, time as ToLabel))
 }
 
 /// Parses a UTC timestamp, or a date as its midnight.

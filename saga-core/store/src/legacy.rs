@@ -134,8 +134,14 @@ async fn scan<S: Store + ?Sized>(
         let rows = list_after(store, query.clone(), Page::first(LONGEST_BATCH)).await?;
         let Some(last) = rows.last() else { return Ok(()) };
         query.after = Some((last.created, last.run));
-        if !rows.into_iter().filter(|row| query.allows(row, || reviewed.contains(&row.run))).all(&mut visit) {
-            return Ok(());
+        for row in rows {
+            if !query.allows(&row, || reviewed.contains(&row.run)) {
+                continue;
+            }
+            let wants_more = visit(row);
+            if !wants_more {
+                return Ok(());
+            }
         }
     }
 }
@@ -147,12 +153,16 @@ async fn list_after<S: Store + ?Sized>(store: &S, query: RunQuery, page: Page) -
     // Exclude newer runs in the filter, so that only runs created at the same time as `last` must be skipped.
     let before = last.0.plus(Duration::from_micros(1));
     filter.created_before = Some(before.min(filter.created_before.unwrap_or(Timestamp::LATEST)));
-    let (list, mut last, mut skip) = (|page| store.list(filter.clone(), page), Reverse(last), page.skip);
+    let list = |page| store.list(filter.clone(), page);
+    // The offset counts from the cursor, so move the cursor past that many rows first.
+    let mut last = Reverse(last);
+    let mut skip = page.skip;
     while skip > 0 {
-        let skipped =
-            after(list, RunRow::sort_key, &last, u32::try_from(skip).unwrap_or(u32::MAX).min(LONGEST_BATCH)).await?;
+        let page_size = u32::try_from(skip).unwrap_or(u32::MAX).min(LONGEST_BATCH);
+        let skipped = after(list, RunRow::sort_key, &last, page_size).await?;
         let Some(row) = skipped.last() else { return Ok(skipped) };
-        (last, skip) = (row.sort_key(), skip - skipped.len() as u64);
+        last = row.sort_key();
+        skip -= skipped.len() as u64;
     }
     after(list, RunRow::sort_key, &last, page.limit).await
 }
@@ -178,7 +188,9 @@ pub(crate) async fn supports<S: Store + ?Sized>(store: &S, capability: Capabilit
 
 /// Returns arguments for `begin_again` that every store refuses, because no run has the nil ID.
 fn probe() -> (Append, NewRun) {
-    let (run, then, name) = (RunId(Uuid::nil()), LeaseAction::Keep, || "probe".to_owned());
+    let run = RunId(Uuid::nil());
+    let then = LeaseAction::Keep;
+    let name = || "probe".to_owned();
     let head = RunSummary { state: State::Running, step: None, why: None, error: None, past_pivot: false, until: None };
     let append = Append {
         run,

@@ -1,5 +1,10 @@
 //! The storage layer of typed-sagas: the store traits, the storage rules and the memory store.
 //!
+//! A *run* is one execution of a saga. Its *journal* records what has happened, and its *inbox* holds the signals,
+//! cancels and decisions that were sent to it. A worker *claims* a due run, and then holds a *lease* on it. Each claim
+//! increments the run's *fence*, so the store can refuse an append from a worker that has lost the lease. A *review* is
+//! a decision that waits for a person, and a *notice* tells its owner about it.
+//!
 //! This crate is internal: its API can change in any release. Use `typed-sagas`, which re-exports the stable part.
 
 mod access;
@@ -328,14 +333,20 @@ pub trait Store: Any + Send + Sync {
                 }
                 page.skip += rows.len() as u64;
                 for row in rows {
-                    let seen = unseen.extract_if(.., |(run, review, _)| (*run, *review) == (row.run, row.review));
-                    ended.extend(seen.filter(|(.., opened)| row.settled.is_some() || *opened != row.opened));
+                    let is_this_row =
+                        |(run, review, _): &mut (RunId, u32, Timestamp)| *run == row.run && *review == row.review;
+                    for (run, review, opened) in unseen.extract_if(.., is_this_row) {
+                        let is_replaced = opened != row.opened;
+                        if row.settled.is_some() || is_replaced {
+                            ended.push((run, review, opened));
+                        }
+                    }
                 }
             }
             // Pages shift when runs are removed, so a review that was not seen may still be open.
-            for review in unseen {
-                if self.run(review.0).await?.is_none() {
-                    ended.push(review);
+            for (run, review, opened) in unseen {
+                if self.run(run).await?.is_none() {
+                    ended.push((run, review, opened));
                 }
             }
             Ok(ended)
@@ -507,11 +518,9 @@ pub trait Store: Any + Send + Sync {
             }
             let mut rows = Vec::new();
             for (definition, open) in counts {
-                rows.extend(self.described(&definition).await?.map(|machine| DescriptionRow {
-                    definition,
-                    machine,
-                    open,
-                }));
+                if let Some(machine) = self.described(&definition).await? {
+                    rows.push(DescriptionRow { definition, machine, open });
+                }
             }
             Ok(rows)
         })
@@ -525,12 +534,15 @@ pub trait Store: Any + Send + Sync {
             let states = State::ALL.into_iter().filter(|state| !state.is_terminal()).collect();
             let mut pages = RunPages::new(RunFilter { states, ..RunFilter::default() });
             let mut groups = Vec::new();
-            while let page = pages.next(self).await?
-                && !page.is_empty()
-            {
-                page.iter().for_each(|row| OpenRuns::add(&mut groups, row, due_before));
+            loop {
+                let page = pages.next(self).await?;
+                if page.is_empty() {
+                    return Ok(groups);
+                }
+                for row in &page {
+                    OpenRuns::add(&mut groups, row, due_before);
+                }
             }
-            Ok(groups)
         })
     }
 

@@ -38,7 +38,8 @@ fn size(what: &'static str, size: usize, limit: usize) -> Result<(), Refused> {
 }
 
 fn entries(entries: &[NewEntry]) -> Result<(), Refused> {
-    let (count, limit) = (entries.len(), LONGEST_BATCH as usize);
+    let count = entries.len();
+    let limit = LONGEST_BATCH as usize;
     if count > limit {
         return Err(Refused::TooLarge { what: "one write", size: count, limit, unit: "entries" });
     }
@@ -71,7 +72,9 @@ pub fn new(run: &NewRun) -> Result<(), Refused> {
 pub fn post(post: &InboxPost) -> Result<(), Refused> {
     name("the sender", &post.by)?;
     size("the note", post.note.len(), LONGEST_NOTE)?;
-    post.once.as_deref().map_or(Ok(()), |once| name("a deduplication ID", once))?;
+    if let Some(once) = &post.once {
+        name("a deduplication ID", once)?;
+    }
     match &post.kind {
         InboxKind::Aside(QuarantineDecision::Escalate { owner }) => name("an owner", owner)?,
         InboxKind::Aside(QuarantineDecision::Abandon { entries: ending, relatives: related, .. }) => {

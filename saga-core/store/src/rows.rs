@@ -234,19 +234,17 @@ impl Notice {
     /// Creates the notice for a run that is being retried. The caller adds the call and the error code.
     #[doc(hidden)]
     pub fn keeps_failing(run: RunId, saga: String, review: u32, owner: String, opened: Timestamp) -> Notice {
-        let (call, step, code, reference, actions) = Default::default();
-        let reason = Reason::KeepsFailing;
         Notice {
             run,
             saga,
             review,
-            call,
-            step,
-            reason,
+            call: None,
+            step: None,
+            reason: Reason::KeepsFailing,
             owner,
-            code,
-            reference,
-            actions,
+            code: None,
+            reference: None,
+            actions: Vec::new(),
             opened,
             attempt: 1,
             reminder: 0,
@@ -379,7 +377,10 @@ impl OpenRuns {
     pub(crate) fn add(groups: &mut Vec<OpenRuns>, row: &RunRow, due_before: Timestamp) {
         let overdue = u64::from(row.due.is_some_and(|due| due < due_before));
         match groups.iter_mut().find(|group| group.state == row.state && group.definition == row.definition) {
-            Some(group) => (group.open, group.overdue) = (group.open + 1, group.overdue + overdue),
+            Some(group) => {
+                group.open += 1;
+                group.overdue += overdue;
+            }
             None => groups.push(OpenRuns::new(row.definition.clone(), row.state, 1, overdue)),
         }
     }

@@ -153,7 +153,8 @@ impl Standing {
         note: &str,
     ) -> Result<(), Refused> {
         self.open()?;
-        let (run, review) = (self.run, QUARANTINE_REVIEW);
+        let run = self.run;
+        let review = QUARANTINE_REVIEW;
         let reason = reason.ok_or(Refused::ReviewNotOpen { run, review })?;
         let action = decision.action();
         if !actions_aside(reason).contains(&action) {
@@ -292,8 +293,10 @@ pub fn instant(due: Due, now: Timestamp) -> Option<Timestamp> {
 
 /// Returns the lease and due time after an append. `wanted` is whether an inbox item makes the run due: see [`wants`].
 pub fn ownership(state: State, then: LeaseAction, now: Timestamp, wanted: bool) -> Ownership {
+    if state.is_terminal() {
+        return Ownership::Free(None);
+    }
     match then {
-        _ if state.is_terminal() => Ownership::Free(None),
         LeaseAction::Keep => Ownership::Kept,
         LeaseAction::Release(_) if wanted => Ownership::Free(Some(now)),
         LeaseAction::Release(due) => Ownership::Free(instant(due, now)),

@@ -64,10 +64,12 @@ impl RunQuery {
     /// Returns whether a run meets the conditions of `listed` and `access`. `has_review` tells whether it has a review
     /// of an allowed owner.
     pub(crate) fn allows(&self, row: &RunRow, has_review: impl FnOnce() -> bool) -> bool {
-        (self.listed.is_empty() || self.listed.contains(&ListedState::of(row)))
-            && (!self.needs_error || row.error.is_some())
-            && self.access.allows_tenant(&row.tenant)
-            && (self.access.allows_owner(&row.owner) || has_review())
+        let has_listed_state = self.listed.is_empty() || self.listed.contains(&ListedState::of(row));
+        let lacks_needed_error = self.needs_error && row.error.is_none();
+        if !has_listed_state || lacks_needed_error || !self.access.allows_tenant(&row.tenant) {
+            return false;
+        }
+        self.access.allows_owner(&row.owner) || has_review()
     }
 
     /// Returns whether the query has a condition that only a run's journal can answer.

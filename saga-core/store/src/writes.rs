@@ -304,8 +304,10 @@ impl Claim {
 
     /// Returns the result of claiming a run at `now`, given its row before the claim.
     pub fn grant(&self, mut row: RunRow, now: Timestamp) -> Claimed {
-        (row.fence, row.claims) = (row.fence + 1, row.claims.saturating_add(1));
-        let (due, lost_by) = (row.due.replace(now.plus(self.lease)), row.worker.replace(self.worker.clone()));
+        row.fence += 1;
+        row.claims = row.claims.saturating_add(1);
+        let due = row.due.replace(now.plus(self.lease));
+        let lost_by = row.worker.replace(self.worker.clone());
         Claimed { row, at: now, due: due.unwrap_or(now), lost_by }
     }
 }

@@ -41,10 +41,13 @@ impl BlobStore for ObjectBlobs {
     fn get(&self, run: RunId, digest: &str) -> StoreFuture<'_, Option<Vec<u8>>> {
         let path = self.folder(run).join(digest);
         Box::pin(async move {
-            match self.objects.get(&path).await {
-                Err(Error::NotFound { .. }) => Ok(None),
-                found => Ok(Some(found.map_err(unavailable)?.bytes().await.map_err(unavailable)?.into())),
-            }
+            let object = match self.objects.get(&path).await {
+                Ok(object) => object,
+                Err(Error::NotFound { .. }) => return Ok(None),
+                Err(error) => return Err(unavailable(error)),
+            };
+            let bytes = object.bytes().await.map_err(unavailable)?;
+            Ok(Some(bytes.into()))
         })
     }
 

@@ -69,8 +69,15 @@ impl fmt::Debug for BlobAccess {
 impl BlobAccess {
     /// Creates the access for one run, which owns everything written through it.
     pub fn new(blobs: Blobs, codec: Option<Arc<dyn PayloadCodec>>, run: RunId) -> BlobAccess {
-        let (marked, failure, outage) = Default::default();
-        BlobAccess { blobs, codec, run, in_transaction: false, marked, failure, outage }
+        BlobAccess {
+            blobs,
+            codec,
+            run,
+            in_transaction: false,
+            marked: OnceCell::new(),
+            failure: OnceLock::new(),
+            outage: OnceLock::new(),
+        }
     }
 
     /// Makes every further read and write fail.
@@ -80,7 +87,10 @@ impl BlobAccess {
     }
 
     fn store(&self) -> Result<&dyn BlobStore, BlobError> {
-        self.outage.get().cloned().map_or(Ok(&*self.blobs.store), Err)
+        match self.outage.get() {
+            Some(error) => Err(error.clone()),
+            None => Ok(&*self.blobs.store),
+        }
     }
 
     /// Sets whether the caller is a transactional step, which must not write to its store on another connection.

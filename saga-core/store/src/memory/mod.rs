@@ -130,8 +130,14 @@ struct Tx<'a> {
 impl MemoryBackend {
     /// Creates an empty backend that uses this clock.
     pub fn new(clock: impl Clock) -> MemoryBackend {
-        let (tables, jumps, backlog, updates, written) = Default::default();
-        MemoryBackend { tables, clock: Arc::new(clock), jumps, backlog, updates, written }
+        MemoryBackend {
+            tables: Arc::default(),
+            clock: Arc::new(clock),
+            jumps: Arc::default(),
+            backlog: Backlog::default(),
+            updates: RunUpdates::default(),
+            written: Arc::default(),
+        }
     }
 
     /// Locks the tables, and reads the clock.

@@ -31,8 +31,13 @@ impl Tables {
                 self.workers.insert(worker.0, (row, false));
             }
             Mutation::ReleaseWorker(worker) => {
-                self.leases(&worker).iter().for_each(|lease| self.runs.set_lease(lease.run, None, Some(now)));
-                self.workers.entry(worker.0).and_modify(|(row, left)| (row.until, *left) = (row.until.min(now), true));
+                for lease in self.leases(&worker) {
+                    self.runs.set_lease(lease.run, None, Some(now));
+                }
+                if let Some((row, has_left)) = self.workers.get_mut(&worker.0) {
+                    row.until = row.until.min(now);
+                    *has_left = true;
+                }
             }
             Mutation::SetClaimFigures(worker, claims) => {
                 self.workers.entry(worker.0).and_modify(|(row, _)| row.claims = claims);
@@ -40,11 +45,15 @@ impl Tables {
             Mutation::PutDescriptions(rows) => {
                 self.descriptions.extend(rows.into_iter().map(|row| (description_key(&row.0), row)));
             }
-            Mutation::SwapRegister { name, expected, .. } if self.registers.get(&name) != expected.as_ref() => {
-                return false;
+            Mutation::SwapRegister { name, expected, value } => {
+                if self.registers.get(&name) != expected.as_ref() {
+                    return false;
+                }
+                match value {
+                    Some(value) => self.registers.insert(name, value),
+                    None => self.registers.remove(&name),
+                };
             }
-            Mutation::SwapRegister { name, value: Some(value), .. } => drop(self.registers.insert(name, value)),
-            Mutation::SwapRegister { name, value: None, .. } => drop(self.registers.remove(&name)),
             Mutation::ChangeRegisters { add, delete } => {
                 self.registers.extend(add);
                 for (name, value) in delete {
@@ -85,8 +94,10 @@ impl Tables {
             Mutation::DeletePause { saga, version } => drop(self.pauses.remove(&(saga, version))),
             Mutation::AddBatch(row) => self.batches.push(row),
             Mutation::StopBatch { batch, by, at } => {
-                let row = self.batches.iter_mut().find(|row| row.frozen.batch == batch);
-                return row.map(|row| row.stopped.get_or_insert((by, at))).is_some();
+                let Some(row) = self.batches.iter_mut().find(|row| row.frozen.batch == batch) else { return false };
+                if row.stopped.is_none() {
+                    row.stopped = Some((by, at));
+                }
             }
             Mutation::AddSchedule(row) | Mutation::UpdateSchedule(row) => {
                 self.schedules.insert(row.name.clone(), row);

@@ -259,7 +259,8 @@ impl Tables {
         let RunQuery { filter, labels, .. } = query;
         let reviews = || self.runs.reviews_of(row.run);
         let contains = |text: &String| {
-            let (text, columns) = (text.to_ascii_lowercase(), [Some(&row.key), row.error.as_ref(), row.why.as_ref()]);
+            let text = text.to_ascii_lowercase();
+            let columns = [Some(&row.key), row.error.as_ref(), row.why.as_ref()];
             columns.into_iter().flatten().any(|column| column.to_ascii_lowercase().contains(&text))
         };
         let terms = || journal.iter().filter(|entry| entry.kind == "labelled").filter_map(|entry| entry.step.as_ref());
@@ -291,7 +292,8 @@ impl Tables {
     }
 
     fn quarantined(&self, record: &RunRecord) -> Option<Quarantined> {
-        let (reason, row) = (record.quarantine?, &record.row);
+        let reason = record.quarantine?;
+        let row = &record.row;
         let review = self.runs.reviews.get(&(row.run, rules::QUARANTINE_REVIEW))?;
         let fence = if row.fence > 0 { Some(row.fence) } else { None };
         let owner = review.owner.clone();

@@ -41,9 +41,10 @@ pub trait OperatorStore: Store {
 
     /// Like [`OperatorStore::count`], with the further conditions of a query. Ignores [`RunQuery::after`].
     fn count_runs(&self, query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>> {
-        match query.is_plain() {
-            true => self.count(legacy::encode(query.filter, query.labels)),
-            false => Box::pin(legacy::count_runs(self, query)),
+        if query.is_plain() {
+            self.count(legacy::encode(query.filter, query.labels))
+        } else {
+            Box::pin(legacy::count_runs(self, query))
         }
     }
 
@@ -224,15 +225,19 @@ impl dyn OperatorStateStore + '_ {
 
     /// Returns all states of type `T`, ordered by ID. Fails if one cannot be deserialized.
     pub async fn list<T: OperatorState>(&self) -> Result<Vec<StoredState<T>>, StoreError> {
-        let (mut states, mut from) = (Vec::new(), operator_state::register_name::<T>(""));
+        let mut states = Vec::new();
+        let mut from = operator_state::register_name::<T>("");
         loop {
-            let (page, before) = (self.states_from(&from, LONGEST_BATCH).await?, states.len());
+            let page = self.states_from(&from, LONGEST_BATCH).await?;
+            let count_before = states.len();
             // Continue at the last name plus a space. Only control characters sort lower, and IDs have none.
             from = page.last().map(|(last, _)| format!("{last} ")).unwrap_or_default();
             for state in page.into_iter().filter_map(StoredState::decode) {
                 states.push(state?);
             }
-            if states.len() - before < LONGEST_BATCH as usize {
+            // A page with fewer states was either the last one, or has run into registers of another kind.
+            let states_in_page = states.len() - count_before;
+            if states_in_page < LONGEST_BATCH as usize {
                 return Ok(states);
             }
         }
@@ -246,7 +251,11 @@ fn refuse<S: OperatorStore + ?Sized>(
     record: AuditRecord,
 ) -> StoreFuture<'_, Result<Changed, Refused>> {
     Box::pin(async move {
-        store.act(Change::Refuse(refused.to_string()), record).await.map(|recorded| recorded.and(Err(refused)))
+        match store.act(Change::Refuse(refused.to_string()), record).await? {
+            Ok(_) => Ok(Err(refused)),
+            // The record itself was refused, for example because its reason is too long.
+            Err(record_refused) => Ok(Err(record_refused)),
+        }
     })
 }
 

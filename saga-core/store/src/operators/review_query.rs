@@ -36,11 +36,12 @@ impl ReviewQuery {
 
     /// Returns whether a review meets the conditions other than those of `filter`.
     pub(crate) fn allows(&self, row: &ListedReview) -> bool {
-        self.access.allows_tenant(&row.tenant)
-            && self.access.allows_owner(&row.review.owner)
-            && (self.step.is_none() || self.step == row.review.step)
-            && self.code.as_deref().is_none_or(|code| code == row.review.last.code.as_deref().unwrap_or(""))
-            && self.after.is_none_or(|after| row.review.sort_key() > after)
+        let review = &row.review;
+        let is_visible = self.access.allows_tenant(&row.tenant) && self.access.allows_owner(&review.owner);
+        let has_step = self.step.is_none() || self.step == review.step;
+        let has_code = self.code.as_deref().is_none_or(|code| code == review.last.code.as_deref().unwrap_or(""));
+        let is_after_cursor = self.after.is_none_or(|after| review.sort_key() > after);
+        is_visible && has_step && has_code && is_after_cursor
     }
 }
 
@@ -86,15 +87,15 @@ pub(super) async fn scan<S: OperatorStore + ?Sized>(
 ) -> Result<Vec<ListedReview>, StoreError> {
     let read = |page| store.questions(query.filter.clone(), page);
     let has_offset_from_cursor = query.after.is_some() && page.skip > 0;
-    match query.after {
+    if query.access.is_limited() || query.is_about_failures() || has_offset_from_cursor {
         // The query has a condition that `questions` lacks, such as a tenant, or an offset that counts from a cursor.
         // Read from the first review on, and test each one here. `allows` also tests the cursor.
-        _ if query.access.is_limited() || query.is_about_failures() || has_offset_from_cursor => {
-            let keep = |rows: Vec<ListedReview>| -> StoreFuture<'_, _> {
-                Box::pin(ready(Ok(rows.into_iter().filter(|row| query.allows(row)).collect())))
-            };
-            filtered(read, keep, page).await
-        }
+        let keep = |rows: Vec<ListedReview>| -> StoreFuture<'_, _> {
+            Box::pin(ready(Ok(rows.into_iter().filter(|row| query.allows(row)).collect())))
+        };
+        return filtered(read, keep, page).await;
+    }
+    match query.after {
         // The cursor is the only addition, so it is enough to find its position among the pages.
         Some(last) => after(read, |row| row.review.sort_key(), &last, page.limit).await,
         None => read(page).await,

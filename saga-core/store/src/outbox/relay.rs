@@ -183,7 +183,9 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
             *after = last;
         }
         for message in messages.into_iter().map(Arc::new) {
-            let (publisher, within, sent) = (self.publisher.clone(), self.settings.within, message.clone());
+            let publisher = self.publisher.clone();
+            let within = self.settings.within;
+            let sent = message.clone();
             let task = in_flight.tasks.spawn(async move {
                 // Validate again: the step that wrote the message may have run in a process without this target.
                 publisher.accepts(&sent.topic, &sent.key, &sent.body)?;
@@ -209,8 +211,10 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
     async fn failed(&self, message: &Message, error: &PublishError) {
         let Message { id, topic, attempt, .. } = message;
         metrics::counter!("saga_messages_failed_total").increment(1);
-        let (why, is_permanent) = (error.to_string(), Undeliverable::within(&**error).is_some());
-        let next = if is_permanent || self.settings.attempts.is_some_and(|most| *attempt >= most) {
+        let why = error.to_string();
+        let is_permanent = Undeliverable::within(&**error).is_some();
+        let is_last_attempt = self.settings.attempts.is_some_and(|most| *attempt >= most);
+        let next = if is_permanent || is_last_attempt {
             metrics::counter!("saga_messages_dead_total").increment(1);
             tracing::error!(target: "saga_core::outbox::relay", %id, topic, attempt, why, "{DEAD_LETTER}");
             AfterFailure::Dead { holds_key: self.settings.hold_keys }
@@ -227,5 +231,6 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
 
 /// Returns the message key that comes last in the round-robin order starting after `after`.
 fn last_served(after: &str, messages: &[Message]) -> Option<String> {
+    // The keys up to `after` are served after the wrap-around, so they rank last: `true` sorts after `false`.
     messages.iter().map(|message| &message.key).max_by_key(|key| (key.as_str() <= after, *key)).cloned()
 }

@@ -26,7 +26,8 @@ impl ReservedRow {
 }
 
 async fn give_up(outbox: &impl Outbox, delivery: Delivery, cause: &str) {
-    let (id, why) = (delivery.message, format!("the message's row cannot be read: {cause}"));
+    let id = delivery.message;
+    let why = format!("the message's row cannot be read: {cause}");
     match outbox.undelivered(delivery, why.clone(), AfterFailure::Dead { holds_key: true }).await {
         Ok(()) => {
             metrics::counter!("saga_messages_dead_total").increment(1);

@@ -142,7 +142,8 @@ impl RunTable {
     pub(super) fn insert(&mut self, mut record: RunRecord) {
         let RunRow { run, created, .. } = record.row;
         // `set_lease` puts both back, and indexes the due time.
-        let (worker, due) = (record.row.worker.take(), record.row.due.take());
+        let worker = record.row.worker.take();
+        let due = record.row.due.take();
         self.keys.insert((record.row.tenant.clone(), record.row.key.clone()), run);
         self.created.insert((created, run));
         self.ids.insert(run);
@@ -154,7 +155,11 @@ impl RunTable {
     pub(crate) fn put(&mut self, run: LoadedRun) {
         self.set_lease(run.row.run, run.row.worker.clone(), run.row.due);
         match self.runs.get_mut(&run.row.run) {
-            Some(record) => (record.row, record.cancel, record.quarantine) = (run.row, run.cancel, run.aside),
+            Some(record) => {
+                record.row = run.row;
+                record.cancel = run.cancel;
+                record.quarantine = run.aside;
+            }
             None => self.insert(RunRecord::new(run)),
         }
     }
@@ -176,14 +181,16 @@ impl RunTable {
                 index.by_tenant.insert((tenant.clone(), (due, run)));
             }
         }
-        (record.row.worker, record.row.due) = (worker, due);
+        record.row.worker = worker;
+        record.row.due = due;
     }
 
     /// Leases a run to `worker`, under a new fence.
     pub(crate) fn lease(&mut self, run: RunId, worker: &WorkerId, lease: Duration, now: Timestamp) -> Option<Claimed> {
         let record = self.runs.get_mut(&run)?;
         let granted = Claim::new(worker.clone(), lease, 1, Vec::new()).grant(record.summary(), now);
-        (record.row.fence, record.row.claims) = (granted.row.fence, granted.row.claims);
+        record.row.fence = granted.row.fence;
+        record.row.claims = granted.row.claims;
         self.set_lease(run, granted.row.worker.clone(), granted.row.due);
         Some(granted)
     }
