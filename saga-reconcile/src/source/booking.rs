@@ -82,7 +82,12 @@ impl Period {
 /// Returns the local date, and the time as the number `HHMM`.
 fn day_and_minute(text: &str) -> Option<(Date, u16)> {
     let digits: String = text.trim().replace(['-', ':', 'T'], "").chars().take_while(char::is_ascii_digit).collect();
-    Some((digits.get(..8)?.parse().ok()?, digits.get(8..12).map_or(Some(0), |time| time.parse().ok())?))
+    let day = digits.get(..8)?.parse().ok()?;
+    let minute = match digits.get(8..12) {
+        Some(time) => time.parse().ok()?,
+        None => 0,
+    };
+    Some((day, minute))
 }
 
 /// An amount in billionths. `parse` allows at most 18 integer digits, so the sum of a file's amounts cannot overflow.
@@ -95,7 +100,8 @@ impl Amount {
         let (whole, fraction) = text.split_once(['.', ',']).unwrap_or((text, ""));
         let is_decimal =
             whole.len() + fraction.len() > 0 && whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit());
-        let (whole, fraction) = (whole.trim_start_matches('0'), fraction.trim_end_matches('0'));
+        let whole = whole.trim_start_matches('0');
+        let fraction = fraction.trim_end_matches('0');
         if !is_decimal || whole.len() > 18 || fraction.len() > 9 {
             return None;
         }
@@ -114,7 +120,8 @@ impl Amount {
 impl fmt::Display for Amount {
     /// Omits trailing zeros, so that the text is also a valid amount in a currency with fewer decimal places.
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (sign, size) = (if self.0 < 0 { "-" } else { "" }, self.0.unsigned_abs());
+        let sign = if self.0 < 0 { "-" } else { "" };
+        let size = self.0.unsigned_abs();
         let text = format!("{sign}{}.{:09}", size / 1_000_000_000, size % 1_000_000_000);
         out.write_str(text.trim_end_matches('0').trim_end_matches('.'))
     }
@@ -166,7 +173,7 @@ impl Booking {
             Status::Information => "information",
         };
         let texts: Vec<&str> = self.texts.iter().map(|text| text.trim()).filter(|text| is_given(text)).collect();
-        let reference = Some(self.reference.trim()).filter(|text| is_given(text)).unwrap_or_default();
+        let reference = if is_given(&self.reference) { self.reference.trim() } else { "" };
         let kind = match (self.is_fee, self.is_reversal) {
             (true, _) => "fee",
             (false, true) => "reversal",
@@ -182,6 +189,7 @@ impl Booking {
             clean(&texts.join(" ").replace('\n', "")),
         ];
         cells.extend(self.original.into_iter().flat_map(|(amount, currency)| [amount.to_string(), currency]));
+        // Columns 1 and 7 are `Amount` and `Original amount`: see `header`.
         emit(Row { line: self.line, cells, numbers: vec![1, 7], entry: self.entry }, visit)
     }
 }

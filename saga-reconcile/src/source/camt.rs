@@ -21,7 +21,7 @@ impl Leaf {
     fn amount(&self) -> Result<Amount, Stop> {
         let text = self.text.trim();
         // XML has no decimal comma, so `1,250` could only be a grouped number.
-        let amount = Amount::parse(text.strip_prefix('+').unwrap_or(text)).filter(|_| !text.contains(','));
+        let amount = if text.contains(',') { None } else { Amount::parse(text.strip_prefix('+').unwrap_or(text)) };
         amount.ok_or_else(|| unexpected(self.line, "an amount such as 1250.50", text))
     }
 
@@ -168,29 +168,42 @@ impl Entry {
         Ok((amount.negated_if(is_debit), currency, is_debit))
     }
 
+    /// Returns the amount before a currency conversion. The entry's own amounts count only if it has at most one
+    /// transaction.
+    fn original_amount(&self, part: &Item, currency: &str) -> Option<(Amount, String)> {
+        let foreign_amount =
+            |item: &Item| item.amounts.iter().rev().flatten().find(|(_, code)| code != currency).cloned();
+        match foreign_amount(part) {
+            None if self.transactions <= 1 => foreign_amount(&self.item),
+            found => found,
+        }
+    }
+
     fn booking(&self, part: Item, amount: Amount, currency: String, is_batch_total: bool) -> Booking {
         let is_fee = part.is_fee.or(self.item.is_fee).unwrap_or(false);
         let date = self.booking_date.clone().or_else(|| self.value_date.clone()).unwrap_or_default();
-        let entry_amounts = self.item.amounts.iter().rev().filter(|_| self.transactions <= 1);
-        let original =
-            part.amounts.iter().rev().chain(entry_amounts).flatten().find(|(_, code)| *code != currency).cloned();
+        let original = self.original_amount(&part, &currency);
         let payer_text = format!("{} {}", part.reference, part.remittance);
         let texts = std::iter::once(part.remittance).chain(part.texts).collect();
         let day = |date: &String| date.chars().take(10).collect();
-        let entry = (self.status == Status::Booked).then(|| CamtEntry {
-            number: self.number,
-            account: self.account.clone(),
-            currency: currency.clone(),
-            day: self.booking_date.as_ref().map(day),
-            value_day: self.value_date.as_ref().map(day),
-            row_amount: amount.0,
-            payer_text,
-            transaction_reference: part.bank_reference,
-            reference: self.item.bank_reference.clone(),
-            batch_size: Some(self.declared).filter(|size| *size > 1),
-            bank_ids: part.bank_ids,
-            is_batch_total,
-        });
+        let entry = if self.status == Status::Booked {
+            Some(CamtEntry {
+                number: self.number,
+                account: self.account.clone(),
+                currency: currency.clone(),
+                day: self.booking_date.as_ref().map(day),
+                value_day: self.value_date.as_ref().map(day),
+                row_amount: amount.0,
+                payer_text,
+                transaction_reference: part.bank_reference,
+                reference: self.item.bank_reference.clone(),
+                batch_size: if self.declared > 1 { Some(self.declared) } else { None },
+                bank_ids: part.bank_ids,
+                is_batch_total,
+            })
+        } else {
+            None
+        };
         Booking {
             entry,
             line: part.line,
@@ -273,13 +286,17 @@ impl Statement {
             ["FrToDt", "FrDtTm"] => period.starts(&leaf.text),
             ["FrToDt", "ToDtTm"] => period.ends(&leaf.text),
             ["Bal"] => {
-                period.closes(self.balance_day.take().filter(|_| self.balance.0.trim() == "CLBD"));
+                let day = self.balance_day.take();
                 let (kind, item) = std::mem::take(&mut self.balance);
                 let amount = item.amounts[0].as_ref().map(|(amount, _)| amount.negated_if(item.is_debit == Some(true)));
+                // The types are: opening booked, previously closed booked, and closing booked.
                 match kind.trim() {
                     "OPBD" => self.opening = amount,
                     "PRCD" => self.opening = self.opening.or(amount),
-                    "CLBD" => self.closing = amount,
+                    "CLBD" => {
+                        self.closing = amount;
+                        period.closes(day);
+                    }
                     _ => {}
                 }
             }
@@ -317,7 +334,8 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
                     ("Ntry", None) => {
                         let is_fragment = !open.iter().any(|name| STATEMENTS.contains(&name.as_str()));
                         number += 1;
-                        let (item, account) = (Item { line, ..Item::default() }, statement.account.clone());
+                        let item = Item { line, ..Item::default() };
+                        let account = statement.account.clone();
                         entry = Some(Entry { item, number, account, is_fragment, ..Entry::default() });
                     }
                     ("TxDtls", Some(entry)) => {
@@ -335,7 +353,8 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
                 let below =
                     |names: &[&str]| path.iter().position(|name| names.contains(name)).map(|at| &path[at + 1..]);
                 let leaf = Leaf { line, text, currency: std::mem::take(&mut currency) };
-                if let Some(entry) = entry.take_if(|_| path.last() == Some(&"Ntry")) {
+                let ends_entry = path.last() == Some(&"Ntry");
+                if ends_entry && let Some(entry) = entry.take() {
                     statement.entries += 1;
                     statement.sum.add(entry.finish(visit)?);
                 } else if let Some(entry) = &mut entry {

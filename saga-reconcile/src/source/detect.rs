@@ -64,7 +64,9 @@ pub(super) fn bank_format(start: &str) -> Result<Option<BankFormat>, Error> {
         return markup(start).map(Some);
     }
     let has = |tag: &str| lines().any(|line| line.starts_with(tag));
-    let is_swift = (has(":20:") || start.contains("{4::20:")) && (has(":25") || has(":60") || has(":61:"));
+    let has_message_start = has(":20:") || start.contains("{4::20:");
+    let has_statement_field = || has(":25") || has(":60") || has(":61:");
+    let is_swift = has_message_start && has_statement_field();
     let compact: String = start.chars().filter(|character| !character.is_whitespace()).take(2).collect();
     let other = match first {
         _ if is_swift && (has(":34F:") || has(":90D:") || has(":90C:")) => "an MT942 interim report",

@@ -105,12 +105,14 @@ fn booking_date(value: &str, entry: Option<&str>) -> Option<Date> {
     let pair = |text: &str, at: usize| text.get(at..at + 2)?.parse::<i8>().ok();
     let year = i16::from(pair(value, 0)?);
     let year = year + if year < 80 { 2_000 } else { 1_900 };
-    let (month, day) = (pair(value, 2)?, pair(value, 4)?);
+    let month = pair(value, 2)?;
+    let day = pair(value, 4)?;
     // Banks use 30 February as the value date of interest, so clamp it to the end of the month.
     let last = Date::new(year, month, 1).ok()?.days_in_month();
     let value = Date::new(year, month, if month == 2 && day <= 30 { day.min(last) } else { day }).ok()?;
     let Some(entry) = entry else { return Some(value) };
-    let (month, day) = (pair(entry, 0)?, pair(entry, 2)?);
+    let month = pair(entry, 0)?;
+    let day = pair(entry, 2)?;
     let dates = (year - 1..=year + 1).filter_map(|year| Date::new(year, month, day).ok());
     dates.min_by_key(|date| date.duration_since(value).abs())
 }

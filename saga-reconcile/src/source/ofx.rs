@@ -130,7 +130,7 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
                 let name = name.to_uppercase();
                 is_complete |= name == "OFX";
                 let is_transaction = name == "STMTTRN" || name == "STMTTRNP";
-                if let Some(Transaction { booking, amount, .. }) = transaction.take_if(|_| is_transaction) {
+                if is_transaction && let Some(Transaction { booking, amount, .. }) = transaction.take() {
                     let amount = amount.ok_or_else(|| invalid(booking.line, "the transaction has no `TRNAMT`"))?;
                     Booking { amount, ..booking }.emit(visit)?;
                 }

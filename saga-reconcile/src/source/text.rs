@@ -54,10 +54,13 @@ fn encoding(path: &Path, start: &[u8]) -> io::Result<&'static Encoding> {
     }
     // Keys and numbers are ASCII: in UTF-16, every other byte of them is zero.
     let zeros = |first| start.iter().skip(first).step_by(2).filter(|byte| **byte == 0).count();
-    match (zeros(0), zeros(1)) {
-        (even, odd) if odd > start.len() / 8 && odd > 4 * even => return Ok(UTF_16LE),
-        (even, odd) if even > start.len() / 8 && even > 4 * odd => return Ok(UTF_16BE),
-        _ => {}
+    let even_zeros = zeros(0);
+    let odd_zeros = zeros(1);
+    if odd_zeros > start.len() / 8 && odd_zeros > 4 * even_zeros {
+        return Ok(UTF_16LE);
+    }
+    if even_zeros > start.len() / 8 && even_zeros > 4 * odd_zeros {
+        return Ok(UTF_16BE);
     }
     // Scan the whole file: the only non-ASCII character may be in the last line.
     let mut file = File::open(path)?;
@@ -65,6 +68,7 @@ fn encoding(path: &Path, start: &[u8]) -> io::Result<&'static Encoding> {
     while file.by_ref().take(SAMPLE).read_to_end(&mut bytes)? > 0 {
         match std::str::from_utf8(&bytes) {
             Ok(_) => bytes.clear(),
+            // The chunk ends within a character. Keep its first bytes for the next chunk.
             Err(error) if error.error_len().is_none() => drop(bytes.drain(..error.valid_up_to())),
             Err(_) => return Ok(declared(start).unwrap_or(WINDOWS_1252)),
         }

@@ -53,7 +53,9 @@ impl Workbook {
         let mut row = Row::default();
         let mut size = 0;
         while let Some(cell) = cells.next_cell().map_err(damaged)? {
-            let (line, column) = (u64::from(cell.get_position().0) + 1, cell.get_position().1 as usize);
+            let (row_index, column_index) = cell.get_position();
+            let line = u64::from(row_index) + 1;
+            let column = column_index as usize;
             if line < row.line {
                 return Err(Error::line(line, "the sheet is damaged here: save it again"));
             }
