@@ -43,7 +43,8 @@ pub(super) struct AmountReader<'a> {
 
 impl<'a> AmountReader<'a> {
     pub(super) fn new(source: &'a Source, columns: &'a Columns, options: &'a Options) -> AmountReader<'a> {
-        let (header, amount_name) = (&columns.header, columns.cell(&columns.header, Role::Amount));
+        let header = &columns.header;
+        let amount_name = columns.cell(&columns.header, Role::Amount);
         let starting = |start| header.cells.iter().position(|name| normalize(name).starts_with(start));
         let sides = [Role::Amount, Role::Refund].into_iter().filter_map(|role| columns.get(role));
         AmountReader {
@@ -69,7 +70,8 @@ impl<'a> AmountReader<'a> {
 
     /// Parses the amounts of a row. Returns `None` if it has none.
     pub(super) fn read(&mut self, row: &Row) -> Result<Option<Amounts>, Error> {
-        let (currency, refund_column) = (self.columns.cell(row, Role::Currency), self.columns.get(Role::Refund));
+        let currency = self.columns.cell(row, Role::Currency);
+        let refund_column = self.columns.get(Role::Refund);
         let mut amount = None;
         let mut refund = None;
         for (column, _) in self.cells(row) {
@@ -113,8 +115,13 @@ impl<'a> AmountReader<'a> {
     /// Returns the absolute amount before a currency conversion. If it cannot be parsed, only the main amount is
     /// compared.
     pub(super) fn original(&mut self, row: &Row) -> Option<Money> {
-        let currency = Some(self.columns.cell(row, Role::OriginalCurrency)).filter(|cell| !cell.is_empty())?;
-        Some(self.money(row, self.columns.get(Role::OriginalAmount)?, currency).ok()?.abs())
+        let currency = self.columns.cell(row, Role::OriginalCurrency);
+        if currency.is_empty() {
+            return None;
+        }
+        let column = self.columns.get(Role::OriginalAmount)?;
+        let amount = self.money(row, column, currency).ok()?;
+        Some(amount.abs())
     }
 
     /// Returns the amount before the row's fee was deducted, or `None` if the row has no fee.
@@ -141,7 +148,8 @@ impl<'a> AmountReader<'a> {
     }
 
     fn money(&mut self, row: &Row, column: usize, currency: &str) -> Result<Money, Error> {
-        let (cell, columns) = (row.cell(column), self.columns);
+        let cell = row.cell(column);
+        let columns = self.columns;
         let invalid = |reason: &str| columns.invalid_cell(row, column, reason);
         let parsed = number::parse(cell).filter(|parsed| !parsed.readings().is_empty());
         let parsed =
@@ -154,7 +162,8 @@ impl<'a> AmountReader<'a> {
         };
         let in_hundredths = columns.profile.in_hundredths && self.options.minor_units.is_none();
         let decimals = if self.minor_units { 0 } else { Amount::decimals(&currency) };
-        let units = if in_hundredths { parsed.shifted(-2) } else { parsed }.units(decimal, decimals);
+        let number = if in_hundredths { parsed.shifted(-2) } else { parsed };
+        let units = number.units(decimal, decimals);
         let units =
             units.map_err(|reason| invalid(&format!("{reason}; `{currency}` is read with {decimals} decimals")))?;
         Ok(Money { units: units.into(), currency })
@@ -175,7 +184,8 @@ impl<'a> AmountReader<'a> {
             (Some(code), _) | (None, Some(code)) => code,
             _ if let Some(code) = self.header_currency.as_ref().or(self.options.currency.as_ref()) => code.clone(),
             _ => {
-                let (line, format) = (row.line, self.source.format());
+                let line = row.line;
+                let format = self.source.format();
                 let text = format!("line {line} of the {format} file has no currency code, such as EUR or USD");
                 return Err(Error::ask_free_text(Setting::Currency, text));
             }
@@ -192,8 +202,11 @@ impl<'a> AmountReader<'a> {
     fn find_decimal(&mut self, row: &Row, cell: &str) -> Result<Decimal, Error> {
         let mut seen = Vec::new();
         self.source.each(&mut |other| {
+            if other.line <= self.columns.header.line {
+                return Ok(ControlFlow::Continue(()));
+            }
             let texts = self.cells(&other).filter(|(column, _)| !other.numbers.contains(column));
-            for (_, cell) in texts.filter(|_| other.line > self.columns.header.line) {
+            for (_, cell) in texts {
                 if let Some([decimal]) = number::parse(cell).map(|parsed| parsed.readings())
                     && !seen.contains(decimal)
                 {

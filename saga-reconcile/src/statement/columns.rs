@@ -77,24 +77,7 @@ impl Columns {
         let columns =
             Columns { header, profile, footers, roles: vec![None; width], ignored, empty, has_keys, has_sides: false };
         let mut finder = Finder { columns, names, rows, has_no_bookings, options };
-        finder.assign_given()?;
-        finder.find(Role::Key, |finder| finder.keys(is_bank_format))?;
-        finder.find(Role::Date, Finder::date)?;
-        finder.find(Role::Time, |finder| Ok(finder.best(Name::Time)))?;
-        finder.find(Role::TimeZone, |finder| Ok(finder.best(Name::TimeZone)))?;
-        finder.find(Role::Amount, Finder::amount)?;
-        if finder.columns.get(Role::Amount).is_some() {
-            finder.find(Role::Refund, |finder| Ok(finder.refund()))?;
-            finder.find(Role::OriginalCurrency, |finder| Ok(finder.original(Name::OriginalCurrency)))?;
-            finder.find(Role::OriginalAmount, |finder| Ok(finder.original(Name::OriginalAmount)))?;
-            finder.find(Role::Fee, |_| Ok(Vec::new()))?;
-            finder.find(Role::Currency, Finder::currency)?;
-        } else if finder.columns.get(Role::Refund).is_some() {
-            return Err(Error::Setting("`--refund-column` needs another column for `--amount-column`".to_owned()));
-        }
-        finder.find(Role::Direction, |finder| Ok(finder.direction()))?;
-        finder.find(Role::Type, |finder| Ok(finder.best(Name::Type)))?;
-        finder.find(Role::Status, |finder| Ok(finder.statuses()))?;
+        finder.assign_roles(is_bank_format)?;
         let mut columns = finder.columns;
         let is_credit = |column| names::kind(columns.header.cell(column)) == Some(Name::Credit);
         columns.has_sides = !options.has_column(Role::Amount) && columns.get(Role::Amount).is_some_and(is_credit);
@@ -181,6 +164,30 @@ impl Finder<'_> {
         self.cells(column).next().is_some() && self.cells(column).all(fits)
     }
 
+    /// Assigns all roles. The order matters, because a column that has a role is no candidate for a later one.
+    fn assign_roles(&mut self, is_bank_format: bool) -> Result<(), Error> {
+        self.assign_given()?;
+        self.find(Role::Key, |finder| finder.keys(is_bank_format))?;
+        self.find(Role::Date, Finder::date)?;
+        self.find(Role::Time, |finder| Ok(finder.best(Name::Time)))?;
+        self.find(Role::TimeZone, |finder| Ok(finder.best(Name::TimeZone)))?;
+        self.find(Role::Amount, Finder::amount)?;
+        if self.columns.get(Role::Amount).is_some() {
+            self.find(Role::Refund, |finder| Ok(finder.refund()))?;
+            self.find(Role::OriginalCurrency, |finder| Ok(finder.original(Name::OriginalCurrency)))?;
+            self.find(Role::OriginalAmount, |finder| Ok(finder.original(Name::OriginalAmount)))?;
+            self.find(Role::Fee, |_| Ok(Vec::new()))?;
+            self.find(Role::Currency, Finder::currency)?;
+        } else if self.columns.get(Role::Refund).is_some() {
+            return Err(Error::Setting("`--refund-column` needs another column for `--amount-column`".to_owned()));
+        }
+        self.find(Role::Direction, |finder| Ok(finder.direction()))?;
+        self.find(Role::Type, |finder| Ok(finder.best(Name::Type)))?;
+        self.find(Role::Status, |finder| Ok(finder.statuses()))?;
+        Ok(())
+    }
+
+    /// Assigns the columns that the user has chosen, by name or by number.
     fn assign_given(&mut self) -> Result<(), Error> {
         for (role, given) in &self.options.columns {
             let columns = 0..self.names.len();
@@ -192,7 +199,8 @@ impl Finder<'_> {
                 ([], _) if given == "none" && *role != Some(Role::Key) => continue,
                 _ => {
                     let names: Vec<String> = columns.map(|column| excerpt(&self.columns.name(column))).collect();
-                    let (role, names) = (role.map_or("ignored", Role::name), names.join(", "));
+                    let role = role.map_or("ignored", Role::name);
+                    let names = names.join(", ");
                     let text = format!(
                         "`{given}`, given as the {role} column, does not identify exactly one of the columns: {names}"
                     );
@@ -202,7 +210,8 @@ impl Finder<'_> {
             if let (Some(role), Some(other)) = (role, self.columns.roles[column])
                 && *role != other
             {
-                let (role, other) = (role.name(), other.name());
+                let role = role.name();
+                let other = other.name();
                 return Err(Error::Setting(format!("`{given}` cannot be both the {other} and the {role} column")));
             }
             self.columns.roles[column] = *role;
@@ -232,7 +241,9 @@ impl Finder<'_> {
                 detected => detected?,
             };
         }
-        columns.into_iter().for_each(|column| self.columns.roles[column] = Some(role));
+        for column in columns {
+            self.columns.roles[column] = Some(role);
+        }
         Ok(())
     }
 
@@ -256,16 +267,22 @@ impl Finder<'_> {
             }
         });
         let purposes = self.named(Name::Purpose);
-        match (candidates.is_empty(), self.named(Name::Key)) {
-            (false, _) => Ok(candidates),
-            (true, named) if named.len() == 1 => Ok(named),
-            _ if let [column] = truncated()[..] => Ok(vec![column]),
-            _ if !purposes.is_empty() && purposes.len() == may_have_references.len() => Ok(purposes),
-            _ => {
-                let text = "cannot detect the key column: the first rows contain no effect key";
-                Err(self.ask(Setting::KeyColumn, text, &self.unassigned(|_| true), None))
-            }
+        if !candidates.is_empty() {
+            return Ok(candidates);
         }
+        let named = self.named(Name::Key);
+        if named.len() == 1 {
+            return Ok(named);
+        }
+        if let [column] = truncated()[..] {
+            return Ok(vec![column]);
+        }
+        let has_only_purposes = !purposes.is_empty() && purposes.len() == may_have_references.len();
+        if has_only_purposes {
+            return Ok(purposes);
+        }
+        let text = "cannot detect the key column: the first rows contain no effect key";
+        Err(self.ask(Setting::KeyColumn, text, &self.unassigned(|_| true), None))
     }
 
     fn date(&self) -> Result<Vec<usize>, Error> {
@@ -290,7 +307,8 @@ impl Finder<'_> {
     fn amount(&self) -> Result<Vec<usize>, Error> {
         let ask =
             |text, columns: &[usize]| Err(self.ask(Setting::AmountColumn, text, columns, Some("compare keys only")));
-        let (credits, debits) = (self.named(Name::Credit), self.named(Name::Debit));
+        let credits = self.named(Name::Credit);
+        let debits = self.named(Name::Debit);
         match self.named(Name::Amount).as_slice() {
             [column] => return Ok(vec![*column]),
             [] if credits.len() == 1 && debits.len() == 1 => return Ok(credits),
@@ -373,7 +391,8 @@ impl Finder<'_> {
     fn statuses(&self) -> Vec<usize> {
         let named = self.named(Name::Status);
         self.unassigned(|column| {
-            let (name, is_status) = (self.header(column), |cell: &str| values::status(cell).is_some());
+            let name = self.header(column);
+            let is_status = |cell: &str| values::status(cell).is_some();
             // A `State` column may hold part of a postal address.
             let is_region = normalize(name) == "state" && !self.cells(column).any(is_status);
             let is_other = names::is_unrelated(name) || names::is_adverse(name) || normalize(name).contains("payout");

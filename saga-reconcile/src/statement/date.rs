@@ -106,7 +106,9 @@ pub(super) fn parse(cell: &str) -> Option<ParsedDate<'_>> {
     }
     let Some(colon) = cell.find(':') else { return Some(ParsedDate { day: day(cell)?, time: None }) };
     let before = cell[..colon].trim_end_matches(|character: char| character.is_ascii_digit());
-    Some(ParsedDate { day: day(before.strip_suffix([' ', 'T'])?)?, time: Some(time(&cell[before.len()..])?) })
+    let day = day(before.strip_suffix([' ', 'T'])?)?;
+    let time = time(&cell[before.len()..])?;
+    Some(ParsedDate { day, time: Some(time) })
 }
 
 pub(super) fn is_date(cell: &str) -> bool {
@@ -127,8 +129,12 @@ fn day(text: &str) -> Option<Day> {
             numbers.push(number);
         } else if let Some(month) = month_named(word) {
             months.push(month);
-        } else if word != "de" && !(numbers.is_empty() && months.is_empty() && is_weekday(word)) {
-            return None;
+        } else {
+            // Two other words are allowed: a leading weekday, and `de` as in `1 de marzo de 2026`.
+            let is_leading_weekday = || numbers.is_empty() && months.is_empty() && is_weekday(word);
+            if word != "de" && !is_leading_weekday() {
+                return None;
+            }
         }
     }
     // Text with a comma is an amount, unless a slash or two dots show that it is a date.
@@ -137,14 +143,15 @@ fn day(text: &str) -> Option<Day> {
     match (numbers.as_slice(), months.as_slice()) {
         ([year, day], [month]) if year.len() == 4 => day_of(year, *month, day).map(Day::Certain),
         ([day, year], [month]) => day_of(year, *month, day).map(Day::Certain),
-        ([one, two, three], []) if !is_amount => {
+        ([first, second, third], []) if !is_amount => {
             let to_date = |year, month: &str, day| day_of(year, day_or_month(month)?, day);
-            let days = [to_date(three, two, one), to_date(three, one, two), to_date(one, two, three)];
+            // The date in each order: day first, month first and year first.
+            let days = [to_date(third, second, first), to_date(third, first, second), to_date(first, second, third)];
             match days {
                 [None, None, None] => None,
-                [.., Some(day)] if one.len() == 4 => Some(Day::Certain(day)),
+                [.., Some(day)] if first.len() == 4 => Some(Day::Certain(day)),
                 // Locales that separate with dots put the day first.
-                [Some(day), ..] if text.contains('.') && three.len() == 4 => Some(Day::Certain(day)),
+                [Some(day), ..] if text.contains('.') && third.len() == 4 => Some(Day::Certain(day)),
                 [day_first @ Some(_), _, year_first] if text.contains('.') => {
                     Some(Day::ByOrder([day_first, None, year_first]))
                 }
@@ -178,6 +185,7 @@ fn parse_number(cell: &str) -> Option<ParsedDate<'static>> {
         (at.date(), Some((at.time(), "UTC")))
     };
     let (day, time) = match whole.len() {
+        // A spreadsheet counts days from 1899-12-30, so 36,526 is 2000-01-01.
         5 if number >= 36_526 => (date(1899, 12, 30).checked_add(Span::new().try_days(number).ok()?).ok()?, None),
         8 => (day_of(&whole[..4], whole[4..6].parse().ok()?, &whole[6..])?, None),
         10 => instant(Timestamp::from_second(number).ok()?),

@@ -41,7 +41,8 @@ impl<'a> DayReader<'a> {
         let Some(column) = self.columns.get(Role::Date).filter(|column| !row.cell(*column).is_empty()) else {
             return Ok(None);
         };
-        let (cell, columns) = (row.cell(column), self.columns);
+        let cell = row.cell(column);
+        let columns = self.columns;
         let invalid = |reason: &str| columns.invalid_cell(row, column, reason);
         let parsed = date::in_date_column(cell);
         let parsed = parsed

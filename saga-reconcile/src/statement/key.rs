@@ -36,7 +36,10 @@ fn fits(byte: u8, shape: u8) -> bool {
 
 /// Whether `rest` can follow a complete name. A SEPA tag such as `ABWA+` may follow without a space.
 fn is_boundary(rest: &str) -> bool {
-    let is_tag = matches!(rest.as_bytes(), [a, b, c, d, b'+' | b':', ..] if [a, b, c, d].iter().all(|byte| byte.is_ascii_uppercase()));
+    let is_tag = match rest.as_bytes().get(..5) {
+        Some([name @ .., b'+' | b':']) => name.iter().all(u8::is_ascii_uppercase),
+        _ => false,
+    };
     is_tag || !rest.starts_with(is_name_character)
 }
 
@@ -111,10 +114,16 @@ fn parse_leading<'a>(text: &'a str, step: &str, starts_word: bool) -> Option<(Ke
 /// Finds the keys in a row. `step` is the expected step name, which is recognized even if a bank has reformatted it.
 pub(super) fn in_row(row: &Row, step: &str) -> Vec<Found> {
     let text = row.cells.join(" ");
+    // Returns the column of an offset in `text`. The space after a cell belongs to that cell.
     let column_at = |offset: usize| {
-        let ends =
-            row.cells.iter().scan(0, |end, cell| Some(std::mem::replace(end, *end + cell.len() + 1) + cell.len()));
-        ends.take_while(|end| *end < offset).count()
+        let mut next_start = 0;
+        for (column, cell) in row.cells.iter().enumerate() {
+            next_start += cell.len() + 1;
+            if offset < next_start {
+                return column;
+            }
+        }
+        row.cells.len()
     };
     let mut found = Vec::<Found>::new();
     let mut at = 0;

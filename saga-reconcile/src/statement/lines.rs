@@ -87,17 +87,15 @@ impl<'a> Lines<'a> {
         match row.line.cmp(&columns.header.line) {
             std::cmp::Ordering::Less => return Ok(passed_over(PassedOverAs::Title)),
             std::cmp::Ordering::Equal => return Ok(Line::Header),
-            _ if columns.profile.record.is_some_and(|record| row.cell(0) != record)
-                || columns.footers.contains(row, &self.options.step) =>
-            {
-                return Ok(passed_over(PassedOverAs::Total));
-            }
-            _ => {}
+            std::cmp::Ordering::Greater => {}
         }
-        let (key, meanings) = (self.key(row, &found)?, self.meanings.read(row, self.sections.meaning()));
-        let cells =
-            columns.all(Role::Key).map(|column| row.cell(column)).filter(|cell| key.is_none() && !cell.is_empty());
-        let references = cells.map(|cell| cell.chars().take(MAX_REFERENCE_LENGTH).collect()).collect();
+        let is_other_record = columns.profile.record.is_some_and(|record| row.cell(0) != record);
+        if is_other_record || columns.footers.contains(row, &self.options.step) {
+            return Ok(passed_over(PassedOverAs::Total));
+        }
+        let key = self.key(row, &found)?;
+        let meanings = self.meanings.read(row, self.sections.meaning());
+        let references = if key.is_none() { self.references(row) } else { Vec::new() };
         let booking = Booking { line: row.line, key, references, ..Booking::default() };
         let has_reference = self.has_reference(&booking);
         if let Some(reason) = self.account_activity(row, &booking, &meanings) {
@@ -109,13 +107,22 @@ impl<'a> Lines<'a> {
         {
             return Ok(passed_over(reason));
         }
-        if let Some(line) = self.other_header.filter(|line| has_reference && *line < row.line) {
+        if has_reference
+            && let Some(line) = self.other_header
+            && line < row.line
+        {
             let reason =
                 "a table with different columns starts here: save each table as its own file, and pass them all";
             return Err(Error::line(line, reason));
         }
         self.sections.note_booking();
         self.read_booking(row, booking, meanings)
+    }
+
+    /// Returns the non-empty cells of the key columns, each truncated to [`MAX_REFERENCE_LENGTH`].
+    fn references(&self, row: &Row) -> Vec<String> {
+        let cells = self.columns.all(Role::Key).map(|column| row.cell(column)).filter(|cell| !cell.is_empty());
+        cells.map(|cell| cell.chars().take(MAX_REFERENCE_LENGTH).collect()).collect()
     }
 
     /// Whether the line may refer to an effect.
@@ -155,7 +162,8 @@ impl<'a> Lines<'a> {
     /// Parses the date and the amounts of a row that looks like a booking. The row may still turn out to be a total, a
     /// note or a line with a zero amount.
     fn read_booking(&mut self, row: &Row, mut booking: Booking, meanings: Meanings) -> Result<Line, Error> {
-        let (columns, has_reference) = (self.columns, self.has_reference(&booking));
+        let columns = self.columns;
+        let has_reference = self.has_reference(&booking);
         let is_failure_without_amount = meanings.has(Meaning::Failure) && self.has_no_amount(row);
         let is_unbooked = meanings.is_unbooked() || is_failure_without_amount;
         let day = self.days.read(row)?;
@@ -206,7 +214,8 @@ impl<'a> Lines<'a> {
 
     /// Tracks titles and headers between the lines, because they change the meaning of the lines below.
     fn follow_sections(&mut self, row: &Row) {
-        let (columns, filled) = (self.columns, row.filled().count());
+        let columns = self.columns;
+        let filled = row.filled().count();
         let is_above = row.line < columns.header.line;
         let is_title = match filled {
             1 => true,
@@ -214,7 +223,9 @@ impl<'a> Lines<'a> {
             _ => false,
         };
         if is_title {
-            row.filled().take(1).for_each(|title| self.sections.note_title(title));
+            if let Some(title) = row.filled().next() {
+                self.sections.note_title(title);
+            }
         } else if row.filled().eq(columns.header.filled()) {
             self.other_header = None;
         } else if !is_above && columns.profile.record.is_none() && columns.is_renamed_by(row) {
@@ -262,7 +273,9 @@ impl<'a> Lines<'a> {
         amounts: Option<Amounts>,
         meanings: Meanings,
     ) -> ParsedBooking {
-        let (columns, options, has) = (self.columns, self.options, |meaning| meanings.has(meaning));
+        let columns = self.columns;
+        let options = self.options;
+        let has = |meaning| meanings.has(meaning);
         let mut is_debit = has(Meaning::Debit);
         let mut conflict = None;
         // Do not invert if the user has named both the amount and the refund column: the former holds the effects.
@@ -303,9 +316,10 @@ impl<'a> Lines<'a> {
         if booking.entry == Entry::Void && !is_negative {
             booking.fallback = Fallback::PassOver(PassedOverAs::Failed, row.excerpt());
         }
-        let ambiguity = match booking.is_booked() {
-            true => meanings.unknown.or(conflict).or_else(|| self.unused_columns.check(row, &booking, is_debit)),
-            false => None,
+        let ambiguity = if booking.is_booked() {
+            meanings.unknown.or(conflict).or_else(|| self.unused_columns.check(row, &booking, is_debit))
+        } else {
+            None
         };
         ParsedBooking { booking, day, is_debit, ambiguity, unknown_type: meanings.unknown_type }
     }
@@ -313,9 +327,12 @@ impl<'a> Lines<'a> {
     /// Chooses the row's key among those found in it.
     fn key(&self, row: &Row, found: &[Found]) -> Result<Option<Key>, Error> {
         let columns = self.columns;
-        let is_chosen = |found: &&Found| match self.options.has_column(Role::Key) {
-            true => columns.get(Role::Key).is_some_and(|column| found.columns.contains(&column)),
-            false => !columns.ignored.contains(found.columns.start()),
+        let is_chosen = |found: &&Found| {
+            if self.options.has_column(Role::Key) {
+                columns.get(Role::Key).is_some_and(|column| found.columns.contains(&column))
+            } else {
+                !columns.ignored.contains(found.columns.start())
+            }
         };
         let mut chosen: Vec<&Found> = found.iter().filter(is_chosen).collect();
         // One in a million provider IDs looks like a key in the UUID form, so prefer a `run:call:step` key.
@@ -442,5 +459,5 @@ fn later_status_of(meanings: &Meanings) -> Option<LaterStatus> {
 
 /// Applies the sign from the direction column to an amount.
 fn directed(amount: &Money, meanings: &Meanings) -> Money {
-    amount.times(if meanings.has(Meaning::Debit) { -amount.units.signum() } else { 1 })
+    if meanings.has(Meaning::Debit) { amount.abs().times(-1) } else { amount.clone() }
 }

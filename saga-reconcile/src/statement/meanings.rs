@@ -35,23 +35,33 @@ impl Meanings {
 pub(super) struct MeaningReader<'a> {
     columns: &'a Columns,
     options: &'a Options,
-    /// Each column with its role, and a cache of its last value and that value's meaning.
-    read: Vec<(usize, Role, String, Option<Meaning>)>,
+    meaning_columns: Vec<MeaningColumn>,
+}
+
+/// A status, type or direction column, with a cache of its last value and that value's meaning.
+struct MeaningColumn {
+    column: usize,
+    role: Role,
+    last_cell: String,
+    meaning: Option<Meaning>,
 }
 
 impl<'a> MeaningReader<'a> {
     pub(super) fn new(columns: &'a Columns, options: &'a Options) -> MeaningReader<'a> {
-        let with_role = |role| columns.all(role).map(move |column| (column, role, String::new(), None));
-        let read = [Role::Status, Role::Type, Role::Direction].into_iter().flat_map(with_role).collect();
-        MeaningReader { columns, options, read }
+        let with_role = |role| {
+            columns.all(role).map(move |column| MeaningColumn { column, role, last_cell: String::new(), meaning: None })
+        };
+        let meaning_columns = [Role::Status, Role::Type, Role::Direction].into_iter().flat_map(with_role).collect();
+        MeaningReader { columns, options, meaning_columns }
     }
 
     /// Reads a row. `section` is the meaning of the section title above the row. A known status in the row overrides a
     /// title that means failed or pending.
     pub(super) fn read(&mut self, row: &Row, mut section: Option<Meaning>) -> Meanings {
         let mut meanings = Meanings::default();
-        for (column, role, last, meaning) in &mut self.read {
-            let (cell, ask) = (row.cell(*column), || Some(unknown_value(row, *column, *role, self.columns)));
+        for MeaningColumn { column, role, last_cell, meaning } in &mut self.meaning_columns {
+            let cell = row.cell(*column);
+            let ask = || Some(unknown_value(row, *column, *role, self.columns));
             if cell.is_empty() {
                 if *role == Role::Status && self.columns.needs_status(*column) {
                     match self.options.meaning("") {
@@ -61,8 +71,9 @@ impl<'a> MeaningReader<'a> {
                 }
                 continue;
             }
-            if last != cell {
-                (*last, *meaning) = (cell.to_owned(), meaning_of(cell, *column, *role, self.columns, self.options));
+            if last_cell != cell {
+                cell.clone_into(last_cell);
+                *meaning = meaning_of(cell, *column, *role, self.columns, self.options);
             }
             if *role == Role::Status && meaning.is_some() {
                 section = section.filter(|section| !matches!(section, Meaning::Failed | Meaning::Pending));
@@ -108,8 +119,11 @@ fn configured_meaning(cell: &str, columns: &Columns, options: &Options) -> Optio
 
 fn meaning_of(cell: &str, column: usize, role: Role, columns: &Columns, options: &Options) -> Option<Meaning> {
     // A date in a column such as `Refunded at` means that the line has that status.
-    let from_event_date =
-        || values::status(normalize(columns.header.cell(column)).split(' ').next()?).filter(|_| date::is_date(cell));
+    let from_event_date = || {
+        let name = normalize(columns.header.cell(column));
+        let status = values::status(name.split(' ').next()?)?;
+        if date::is_date(cell) { Some(status) } else { None }
+    };
     match role {
         Role::Status => configured_meaning(cell, columns, options)
             .or_else(|| values::flag(columns.header.cell(column), cell))
@@ -128,7 +142,8 @@ fn meaning_of(cell: &str, column: usize, role: Role, columns: &Columns, options:
 
 /// Builds the error for an effect's line that could be a fee, a payment or a refund.
 pub(super) fn ambiguous_fee(row: &Row, column: usize) -> Error {
-    let (cell, line) = (excerpt(row.cell(column)), row.line);
+    let cell = excerpt(row.cell(column));
+    let line = row.line;
     let choices = [("fee", "a fee of the bank or the provider"), ("booked", "a payment"), ("refund", "a refund")];
     let text =
         format!("the type `{cell}` in line {line} mentions a fee, but the line looks like the effect or its refund");
@@ -153,10 +168,13 @@ fn unknown_value(row: &Row, column: usize, role: Role, columns: &Columns) -> Err
         ],
     };
     let cell = excerpt(row.cell(column));
-    let (name, line, role) = (columns.name(column), row.line, role.name());
-    let text = match cell.is_empty() {
-        true => format!("line {line} has no {role} in column `{name}`"),
-        false => format!("the {role} `{cell}` in line {line} of column `{name}` is unknown"),
+    let name = columns.name(column);
+    let line = row.line;
+    let role = role.name();
+    let text = if cell.is_empty() {
+        format!("line {line} has no {role} in column `{name}`")
+    } else {
+        format!("the {role} `{cell}` in line {line} of column `{name}` is unknown")
     };
     Error::ask(Setting::Meaning, text, choices.iter().map(|(name, meaning)| (format!("{cell}={name}"), *meaning)))
 }

@@ -96,7 +96,7 @@ impl Statement {
         let mut builder = StatementBuilder {
             options,
             has_several_tables: parts.len() > 1,
-            copies: (camt_files > 1).then(Copies::new).transpose()?,
+            copies: if camt_files > 1 { Some(Copies::new()?) } else { None },
             spill: Spill::new()?,
             tables: Vec::new(),
             contents: Contents::default(),
@@ -117,10 +117,11 @@ impl Statement {
         if builder.tables.is_empty() {
             return Err(Error::file("the statement is empty: export it again"));
         }
+        let [positive_lines, negative_lines] = builder.signs;
         if builder.copies.is_some() {
             // The counts of signs still include the copies.
             builder.contents.is_sign_in_doubt = options.negative.is_none();
-        } else if options.negative.is_none() && builder.signs[1] > builder.signs[0] {
+        } else if options.negative.is_none() && negative_lines > positive_lines {
             if builder.tables.iter().all(|table| table.infers_sign) {
                 return Statement::from_parts(parts, &Options { negative: Some(true), ..options.clone() }, progress);
             }
@@ -136,7 +137,8 @@ impl Statement {
         };
         let StatementBuilder { mut tables, spill, contents, copies, .. } = builder;
         for table in &mut tables {
-            (table.layout.from, table.layout.to) = (from.to_string(), to.to_string());
+            table.layout.from = from.to_string();
+            table.layout.to = to.to_string();
         }
         let scope = Scope {
             period: instants(from, to)?,
@@ -153,7 +155,7 @@ impl Statement {
     }
 
     pub(crate) fn place(&self, booking: &Booking) -> Place {
-        let source = (self.tables.len() > 1).then(|| self.tables[booking.table].layout.source.clone());
+        let source = if self.tables.len() > 1 { Some(self.tables[booking.table].layout.source.clone()) } else { None };
         Place { source, line: booking.line, date: booking.day.as_ref().map(|(day, _)| day.clone()) }
     }
 
@@ -164,7 +166,7 @@ impl Statement {
 
     /// Whether effects in this currency must have a line.
     pub(crate) fn has_currency(&self, currency: &str) -> bool {
-        self.options.currency.as_deref().is_none_or(|own| own == currency)
+        self.options.currency.as_deref().is_none_or(|given| given == currency)
             || self.contents.currencies.contains(currency)
     }
 }

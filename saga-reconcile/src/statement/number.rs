@@ -31,7 +31,8 @@ pub(super) fn parse(cell: &str) -> Option<ParsedNumber<'_>> {
     if !digits.chars().all(|character| character.is_ascii_digit() || is_separator(character)) {
         return None;
     }
-    let (before, after) = (&cell[..start], &cell[end..]);
+    let before = &cell[..start];
+    let after = &cell[end..];
     // `12,-` means twelve. The dash is not a minus sign.
     let after =
         after.strip_prefix(",-").or(after.strip_prefix(".-")).map_or(after, |rest| rest.trim_start_matches('-'));
@@ -47,6 +48,7 @@ pub(super) fn parse(cell: &str) -> Option<ParsedNumber<'_>> {
         [before, after].into_iter().flat_map(|side| side.split(|character| character == ' ' || is_sign(character)));
     for word in words.filter(|word| !word.is_empty()) {
         match word {
+            // `S` (Soll) and `DR` mark a debit, and `H` (Haben) and `CR` a credit.
             "S" | "DR" | "Dr" if signs.is_empty() => negative = true,
             "H" | "CR" | "Cr" if signs.is_empty() => {}
             _ if currency.is_none() && is_code_or_symbol(word) => currency = Some(word),
@@ -108,6 +110,7 @@ impl ParsedNumber<'_> {
             Decimal::Comma => "is not a number with a decimal comma",
         })?;
         digits.push_str(fraction);
+        // `digits` now has no decimal separator. Scale it by dropping trailing zeros, or by multiplying by ten.
         let mut shift =
             i64::from(self.exponent) + i64::from(decimals) - i64::try_from(fraction.len()).or(Err(TOO_LARGE))?;
         while shift < 0 {

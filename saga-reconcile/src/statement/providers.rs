@@ -258,7 +258,8 @@ impl Profile {
 
     /// Returns the columns that have this role in the profile.
     pub(super) fn columns(&self, header: &Row, role: Role) -> Vec<usize> {
-        let named = self.columns.iter().filter(|(own, _)| *own == role).filter_map(|(_, names)| find(header, names));
+        let named =
+            self.columns.iter().filter(|(listed, _)| *listed == role).filter_map(|(_, names)| find(header, names));
         let has_metadata = role == Role::Key && self.has_metadata_keys;
         let metadata = (0..header.cells.len())
             .filter(|column| has_metadata && has_any("metadata", &normalize(header.cell(*column))));

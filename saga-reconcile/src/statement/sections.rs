@@ -25,7 +25,8 @@ impl<'a> Sections<'a> {
 
     /// Processes a line that may be a title. A page number, or an address below a title, does not end the section.
     pub(super) fn note_title(&mut self, line: &str) {
-        let (meaning, text) = (meaning(line, self.options), normalize(line));
+        let meaning = meaning(line, self.options);
+        let text = normalize(line);
         let names_bookings = has_any(BOOKED, &text)
             || has_any("transactions|payments|transfers|charges|payouts|umsätze|zahlungen", &text);
         let is_page_number = text.split(' ').all(|word| {

@@ -89,7 +89,8 @@ impl StatementBuilder<'_> {
         source: &Source,
         progress: &mut dyn FnMut(Progress),
     ) -> Result<(), Error> {
-        let (sample, options) = (source.first(SAMPLE)?, self.options);
+        let sample = source.first(SAMPLE)?;
+        let options = self.options;
         if sample.is_empty() {
             return Err(Error::file("the file is empty: export the statement again"));
         }
@@ -128,7 +129,8 @@ impl StatementBuilder<'_> {
         if depends_on_types && let Some(error) = state.unknown_type {
             return Err(error);
         }
-        let (layout, infers_sign) = (layout(name, source, &columns, &lines, options), columns.profile.infers_sign);
+        let layout = layout(name, source, &columns, &lines, options);
+        let infers_sign = columns.profile.infers_sign;
         self.tables.push(Table { layout, signs, lists_refunds: !columns.has_refunded_amounts(), infers_sign });
         Ok(())
     }
@@ -178,12 +180,13 @@ impl StatementBuilder<'_> {
         booking.batch_size = row.entry.as_ref().and_then(|entry| entry.batch_size);
         booking.table = self.tables.len();
         booking.day = day.map(|day| start_of(day, self.options).map(|at| (day.to_string(), at))).transpose()?;
-        let refers_to_effect = match &booking.key {
-            _ if booking.fallback != Fallback::Report => false,
+        let has_effect_reference = match &booking.key {
             Some(Key::Long { effect, .. }) => effect.split(':').nth(2) == Some(&self.options.step),
             Some(Key::Compact(_)) => true,
             None => !columns.has_keys && !booking.references.is_empty(),
         };
+        let refers_to_effect = has_effect_reference && booking.fallback == Fallback::Report;
+        // An ambiguity in a line that may be unrelated is deferred: it matters only if the line matches an effect.
         let deferred = &mut self.contents.ambiguities;
         match ambiguity {
             Some(Error::Ambiguous(ambiguity)) if !refers_to_effect && deferred.len() < MAX_AMBIGUITIES => {
@@ -235,13 +238,13 @@ fn layout(name: &str, source: &Source, columns: &Columns, lines: &Lines<'_>, opt
     Layout {
         source: name.to_owned(),
         format: source.format().to_owned(),
-        profile: Some(columns.profile.name.to_owned()).filter(|name| !name.is_empty()),
+        profile: if columns.profile.name.is_empty() { None } else { Some(columns.profile.name.to_owned()) },
         columns: all.map(|(column, role)| Column { name: columns.name(column), role: *role }).collect(),
         negative: options.negative == Some(true),
         encoding: source.encoding(),
         separator: source.separator(),
         sheet: source.sheet(),
-        header_line: Some(columns.header.line).filter(|line| *line > 0),
+        header_line: if columns.header.line > 0 { Some(columns.header.line) } else { None },
         key_column: named(Role::Key).unwrap_or_default(),
         amount_column: named(Role::Amount),
         refund_column: named(Role::Refund),

@@ -31,7 +31,8 @@ struct UnusedColumn {
     describes_payout: bool,
     may_be_direction: bool,
     /// A cache of the last value and its meaning as a status or a type.
-    last: (String, Option<Meaning>),
+    last_cell: String,
+    last_meaning: Option<Meaning>,
 }
 
 pub(super) struct UnusedColumns<'a> {
@@ -67,7 +68,8 @@ impl<'a> UnusedColumns<'a> {
         let below = sample.iter().filter(|row| row.line > columns.header.line);
         let below = Vec::from_iter(below.filter(|row| !columns.footers.contains(row, &options.step)));
         let unused = |column: usize| {
-            let (name, normalized) = (columns.header.cell(column), normalize(columns.header.cell(column)));
+            let name = columns.header.cell(column);
+            let normalized = normalize(name);
             let cells = || below.iter().map(|row| row.cell(column)).filter(|cell| !cell.is_empty());
             let mostly = |fits: &dyn Fn(&str) -> bool| 2 * cells().filter(|cell| fits(cell)).count() > cells().count();
             let describes_payout = has_any("payout", &normalized) && options.negative != Some(true);
@@ -82,7 +84,8 @@ impl<'a> UnusedColumns<'a> {
                 is_adverse: names::is_adverse(name),
                 is_paid_part: has_any("captured|paid|settled", &normalized),
                 may_be_direction: columns.empty.contains(&column) || mostly(&|cell| values::direction(cell).is_some()),
-                last: (String::new(), None),
+                last_cell: String::new(),
+                last_meaning: None,
             }
         };
         let is_unused = |column: &usize| {
@@ -98,14 +101,15 @@ impl<'a> UnusedColumns<'a> {
     pub(super) fn check(&mut self, row: &Row, booking: &Booking, is_debit: bool) -> Option<Error> {
         for unused in &mut self.unused {
             let cell = row.cell(unused.column);
-            if !cell.is_empty() && unused.last.0 != cell {
+            if !cell.is_empty() && unused.last_cell != cell {
                 let may_be_word = cell.len() <= MAX_VALUE_LENGTH
                     && !cell.contains(|character: char| character.is_ascii_digit() || character == '/');
                 // In free text, only a single word counts as a type.
                 let may_be_type = unused.kind == Some(Name::Type) || !cell.contains(' ');
                 let kind = || if may_be_type { values::kind(cell) } else { None };
                 let meaning = if may_be_word { values::status(cell).or_else(kind) } else { None };
-                unused.last = (cell.to_owned(), meaning);
+                cell.clone_into(&mut unused.last_cell);
+                unused.last_meaning = meaning;
             }
         }
         self.unused.iter().filter(|unused| !row.cell(unused.column).is_empty()).find_map(|unused| {
@@ -119,12 +123,17 @@ impl<'a> UnusedColumns<'a> {
         let has_money = |cell: &str| is_amount(cell) && !digits(cell).is_empty();
         let mut amounts = self.unused.iter().filter(|unused| unused.is_money || unused.is_adverse);
         let found = amounts.find(|unused| has_money(row.cell(unused.column)));
-        found.map_or(Ok(()), |unused| Err(self.conflict(row, unused.column, Role::Refund)))
+        match found {
+            Some(unused) => Err(self.conflict(row, unused.column, Role::Refund)),
+            None => Ok(()),
+        }
     }
 
     fn conflict(&self, row: &Row, column: usize, role: Role) -> Error {
-        let (name, role) = (self.columns.name(column), role.name());
-        let (cell, line) = (excerpt(row.cell(column)), row.line);
+        let name = self.columns.name(column);
+        let role = role.name();
+        let cell = excerpt(row.cell(column));
+        let line = row.line;
         let text = format!("column `{name}` is not used, but `{cell}` in line {line} may change what the line means");
         let choices = [
             (format!("{name}={role}"), format!("use it as the {role} column")),
@@ -167,7 +176,7 @@ impl<'a> UnusedColumns<'a> {
             return if is_debit { None } else { unless_named(Role::Direction) };
         }
         let has_no_status = self.columns.get(Role::Status).is_none();
-        match values::flag(self.columns.header.cell(unused.column), cell).or(unused.last.1) {
+        match values::flag(self.columns.header.cell(unused.column), cell).or(unused.last_meaning) {
             Some(Meaning::Pending) if unused.describes_payout => None,
             Some(Meaning::Failed | Meaning::Pending | Meaning::Failure) => unless_named(Role::Status),
             Some(Meaning::Refunded | Meaning::PartlyRefunded | Meaning::Reversed) if !is_refunded => {

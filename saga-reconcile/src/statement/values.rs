@@ -58,6 +58,7 @@ pub(super) fn status(cell: &str) -> Option<Meaning> {
     if !text.split(' ').all(|word| lists.iter().any(|list| is_listed(list, word))) || text == "charged" {
         return None;
     }
+    // The numbers of words from each list. `authorized` alone means pending, but `authorization failed` means failed.
     Some(match [FAILED, PENDING, AUTHORIZED, REFUNDED, REVERSED, PARTLY].map(count) {
         [1, 0, _, 0, 0, 0] => Meaning::Failed,
         [0, (1..), _, 0, 0, 0] | [0, 0, (1..), 0, 0, 0] => Meaning::Pending,
