@@ -1,4 +1,7 @@
 //! Determines whether the batches without details explain the missing lines. Does no I/O.
+//!
+//! A bank may book many payments as one *batch*, and list only its total. An effect without a line may then be missing,
+//! or may be part of that total. Each such effect *claims* room in the batches that could contain it.
 
 use crate::booking::Booking;
 use crate::finding::{Finding, Kind, Money};
@@ -34,14 +37,19 @@ impl Size {
 
     /// A batch may also have lines that need no finding, but any small sum fits into a large, unrelated one.
     fn fills_half_of(self, batch: Size) -> bool {
-        self.units.zip(batch.units).or(self.count.zip(batch.count)).is_some_and(|(own, all)| own * 2 >= all)
+        // Compare the sums if both are known, and otherwise the counts.
+        let compared = self.units.zip(batch.units).or(self.count.zip(batch.count));
+        compared.is_some_and(|(part, whole)| part * 2 >= whole)
     }
 
     fn fits_into(self, batches: Size) -> bool {
-        let spare = |own: Option<i128>, all: Option<i128>| Some(all? - own?);
-        let (count, units) = (spare(self.count, batches.count), spare(self.units, batches.units));
+        let spare = |needed: Option<i128>, available: Option<i128>| Some(available? - needed?);
+        let spare_count = spare(self.count, batches.count);
+        let spare_units = spare(self.units, batches.units);
+        let is_overfull = spare_count.is_some_and(|count| count < 0) || spare_units.is_some_and(|units| units < 0);
         // A remaining amount needs a remaining transaction.
-        !matches!((count, units), (Some(..=-1), _) | (_, Some(..=-1)) | (Some(0), Some(1..)))
+        let leaves_unexplained_amount = spare_count == Some(0) && spare_units.is_some_and(|units| units > 0);
+        !is_overfull && !leaves_unexplained_amount
     }
 }
 
@@ -71,7 +79,7 @@ impl Batches {
             return None;
         }
         let missing = self.missing.entry(candidates.clone()).or_insert(Size::ZERO);
-        *missing = missing.plus(&Size { count: Some(1), units: Money::of(case.effect).map(|own| own.units) });
+        *missing = missing.plus(&Size { count: Some(1), units: Money::of(case.effect).map(|amount| amount.units) });
         Some(candidates)
     }
 
@@ -79,16 +87,23 @@ impl Batches {
     pub(crate) fn explaining(&self) -> BTreeSet<usize> {
         let mut claimed = vec![Size::ZERO; self.lines.len()];
         for (candidates, missing) in &self.missing {
-            candidates.iter().for_each(|&batch| claimed[batch] = claimed[batch].plus(missing));
+            for &batch in candidates {
+                claimed[batch] = claimed[batch].plus(missing);
+            }
         }
         // Batches that could contain the same line form a pool, which must have room for all of its lines.
         let mut pools = Vec::<(BTreeSet<usize>, Size)>::new();
         for (candidates, missing) in &self.missing {
             let is_related = |batch: &usize| claimed[*batch].fills_half_of(self.sizes[batch]);
-            let own = BTreeSet::from_iter(candidates.iter().copied().filter(is_related));
-            let overlapping = pools.extract_if(.., |(batches, _)| !batches.is_disjoint(&own));
-            let pool = overlapping.fold((own.clone(), *missing), |all, pool| (&all.0 | &pool.0, all.1.plus(&pool.1)));
-            pools.push(pool);
+            let related = BTreeSet::from_iter(candidates.iter().copied().filter(is_related));
+            // Merge the earlier pools that share one of these batches into a new pool.
+            let mut pool_batches = related.clone();
+            let mut pool_missing = *missing;
+            for (batches, lines) in pools.extract_if(.., |(batches, _)| !batches.is_disjoint(&related)) {
+                pool_batches.extend(batches);
+                pool_missing = pool_missing.plus(&lines);
+            }
+            pools.push((pool_batches, pool_missing));
         }
         let room =
             |batches: &BTreeSet<usize>| batches.iter().map(|batch| &self.sizes[batch]).fold(Size::ZERO, Size::plus);

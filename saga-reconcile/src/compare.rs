@@ -112,23 +112,12 @@ impl Reconciliation {
             matches_in_unit: false,
             matches_in_other_unit: false,
         };
-        let mut after = 0;
-        loop {
-            let page = result.statement.spill.effects_after(after)?;
-            let Some(last) = page.last() else { break };
-            after = last.id;
-            for stored in page {
-                result.compare(operator, stored).await?;
-            }
-        }
+        result.compare_all(operator).await?;
         result.add_deferred_findings()?;
-        result.summary.totals.values_mut().for_each(|total| total.difference = total.statement - total.journals);
-        let matches_only_in_other_unit = !result.matches_in_unit && result.matches_in_other_unit;
-        if result.statement.options.minor_units.is_none() && matches_only_in_other_unit {
-            let choices = [("minor", "amounts are in cents"), ("major", "amounts are in whole units, such as euros")];
-            let text = "no amount matches, but some would in the other unit";
-            return Err(Error::ask(Setting::Unit, text, choices));
+        for total in result.summary.totals.values_mut() {
+            total.difference = total.statement - total.journals;
         }
+        result.check_unit()?;
         Ok(result)
     }
 
@@ -208,13 +197,39 @@ impl Reconciliation {
         Ok(reviews)
     }
 
+    async fn compare_all(&mut self, operator: &Operator) -> Result<(), Error> {
+        let mut after = 0;
+        loop {
+            let page = self.statement.spill.effects_after(after)?;
+            let Some(last) = page.last() else { return Ok(()) };
+            after = last.id;
+            for stored in page {
+                self.compare(operator, stored).await?;
+            }
+        }
+    }
+
+    /// Asks for the unit if the amounts seem to have been read in the wrong one, such as 1250 euros for 1250 cents.
+    fn check_unit(&self) -> Result<(), Error> {
+        let matches_only_in_other_unit = !self.matches_in_unit && self.matches_in_other_unit;
+        if self.statement.options.minor_units.is_none() && matches_only_in_other_unit {
+            let choices = [("minor", "amounts are in cents"), ("major", "amounts are in whole units, such as euros")];
+            let text = "no amount matches, but some would in the other unit";
+            return Err(Error::ask(Setting::Unit, text, choices));
+        }
+        Ok(())
+    }
+
+    /// Compares one effect with its lines, and adds the result to the totals and the findings.
     async fn compare(&mut self, operator: &Operator, stored: StoredEffect) -> Result<(), Error> {
-        let (StoredEffect { id, effect, was_confirmed, .. }, mut tally) = (stored, Tally::default());
+        let StoredEffect { id, effect, was_confirmed, .. } = stored;
+        let mut tally = Tally::default();
         let first_line = self.statement.spill.each_match(id, |line| tally.add(line))?;
         tally.finish();
         self.matched += u64::from(first_line.is_some());
         let undone_at = if effect.state == EffectState::Undone { operator.undone_at(&effect).await? } else { None };
-        let (scope, amount) = (self.statement.scope.clone(), Money::of(&effect));
+        let scope = self.statement.scope.clone();
+        let amount = Money::of(&effect);
         let case = Case { effect: &effect, was_confirmed, undone_at, tally: &tally, scope: &scope };
         if !tally.is_booked() && tally.unclear.is_none() && !case.is_due() {
             return Ok(());
@@ -237,7 +252,8 @@ impl Reconciliation {
             self.summary.sent_earlier += u64::from(tally.payments > 0 && case.is_earlier());
             return self.statement.spill.add_agreeing(id);
         };
-        let (candidates, description) = (self.batches.claim(&case, kind), case.describe(kind));
+        let candidates = self.batches.claim(&case, kind);
+        let description = case.describe(kind);
         let finding = Finding::new(kind, effect.key.clone(), tally.places, tally.net, description);
         let finding = Finding { effect: Some(effect), ..finding };
         match candidates {
@@ -264,7 +280,8 @@ impl Reconciliation {
             for (_, Deferred { first_line, mut finding, candidates }) in page {
                 let explanation = candidates.iter().find(|batch| explaining.contains(batch));
                 let batch = &self.batches.lines[*explanation.unwrap_or(&candidates[0])];
-                let (name, place) = (excerpt(&batch.text()), self.statement.place(batch));
+                let name = excerpt(&batch.text());
+                let place = self.statement.place(batch);
                 let advice = format!("pass the camt.054 of the batch `{name}` ({place})");
                 if explanation.is_some() {
                     finding.kind = Kind::MaybeInBatch;

@@ -41,12 +41,14 @@ impl Money {
 
     /// Formats the amount without its currency, such as `-12.50`.
     pub fn number(&self) -> String {
-        let (sign, units) = (if self.units < 0 { "-" } else { "" }, self.units.unsigned_abs());
+        let sign = if self.units < 0 { "-" } else { "" };
+        let units = self.units.unsigned_abs();
         match Amount::decimals(&self.currency) {
             0 => format!("{sign}{units}"),
             digits => {
-                let (one, digits) = (10_u128.pow(digits), digits as usize);
-                format!("{sign}{}.{:0digits$}", units / one, units % one)
+                let units_per_whole = 10_u128.pow(digits);
+                let width = digits as usize;
+                format!("{sign}{}.{:0width$}", units / units_per_whole, units % units_per_whole)
             }
         }
     }
@@ -140,7 +142,10 @@ pub struct Place {
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "line {}", self.line)?;
-        self.source.iter().try_for_each(|source| write!(f, " of {source}"))
+        if let Some(source) = &self.source {
+            write!(f, " of {source}")?;
+        }
+        Ok(())
     }
 }
 

@@ -96,7 +96,8 @@ impl Matcher<'_> {
         while let Some(page) = effects.next_with_details().await? {
             for details in &page {
                 let effect = &details.effect;
-                let (id, reference) = (spill.add_effect(effect, details.was_confirmed)?, reference(details, &by));
+                let id = spill.add_effect(effect, details.was_confirmed)?;
+                let reference = reference(details, &by);
                 confirmed += u64::from(details.was_confirmed);
                 referable += u64::from(reference.is_some());
                 let adopted = Some(&effect.key).filter(|key| KeyForm::of(key).is_none());
@@ -115,8 +116,11 @@ impl Matcher<'_> {
             progress(Progress { stage: Stage::Journals, done, of: None });
         }
         self.summary.unreadable_runs = effects.unreadable();
+        if confirmed == 0 || referable > 0 {
+            return spill.index_effects();
+        }
+        // There are confirmed effects, but none has the reference that `--match` names.
         let missing = match by {
-            _ if confirmed == 0 || referable > 0 => return spill.index_effects(),
             Match::Label(name) => format!("the label `{name}`"),
             _ => "a string or number at that path in its output".to_owned(),
         };
@@ -301,7 +305,8 @@ impl Matcher<'_> {
     /// Assigns a line to the best candidate effect. Prefers, in this order, an effect that has the same amount, whose
     /// state fits the line, that was sent in the period, that has no line with this movement yet, and that is oldest.
     fn add_match(&mut self, id: i64, booking: &Booking, effects: &[StoredEffect]) -> Result<(), Error> {
-        let (statement, place) = (&*self.statement, self.statement.place(booking));
+        let statement = &*self.statement;
+        let place = self.statement.place(booking);
         if let Some(ambiguity) = booking.ambiguity.and_then(|index| statement.contents.ambiguities.get(index)) {
             return Err(Error::Ambiguous(ambiguity.clone()));
         }
@@ -342,7 +347,8 @@ impl Matcher<'_> {
         }
         let Some((_, stored)) = best else { return Ok(()) };
         let amount = amount_for(booking, &stored.effect).map(|amount| signed(amount, movement));
-        let (at, refunded) = (booking.day.as_ref().map(|(_, at)| *at), booking.refunded.clone());
+        let at = booking.day.as_ref().map(|(_, at)| *at);
+        let refunded = booking.refunded.clone();
         let Booking { entry, later_status, .. } = *booking;
         let line = MatchedLine { place, at, movement, entry, later_status, amount, refunded };
         let may_be_effect = booking.is_booked() && !has_undo_key && !booking.names_refund();
@@ -352,8 +358,9 @@ impl Matcher<'_> {
     }
 }
 
+/// Makes the amount of a refund or a void negative, whatever its sign in the file.
 fn signed(amount: &Money, movement: Movement) -> Money {
-    amount.times(if matches!(movement, Movement::Refund | Movement::Void) { -amount.units.signum() } else { 1 })
+    if matches!(movement, Movement::Refund | Movement::Void) { amount.abs().times(-1) } else { amount.clone() }
 }
 
 /// Looks a key up in the store. Returns its effect, and whether the key is the effect's undo key.

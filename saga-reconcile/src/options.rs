@@ -96,9 +96,11 @@ impl Options {
     pub fn set(&mut self, setting: Setting, input: &str) -> Result<(), Error> {
         let invalid =
             |expected: &str| Error::Setting(format!("`{}` expects {expected}, found `{input}`", setting.flag()));
-        let (value, word) = (input.trim(), input.trim().to_lowercase());
+        let value = input.trim();
+        let word = value.to_lowercase();
         let text = || if value.is_empty() { Err(invalid("a name")) } else { Ok(value) };
         let day = || value.parse::<Date>().map(Some).map_err(|_| invalid("a date such as 2026-03-31"));
+        // Parses a choice between two alternatives, each with two spellings. Returns whether it is the second one.
         let either = |no: [&str; 2], yes: [&str; 2]| match word.as_str() {
             word if no.contains(&word) || yes.contains(&word) => Ok(yes.contains(&word)),
             _ => Err(invalid(&format!("`{}` or `{}`", no[0], yes[0]))),
@@ -130,7 +132,8 @@ impl Options {
                     format!("VALUE=MEANING, where MEANING is {}", meaning::NAMED.map(|(name, _)| name).join(", "));
                 let (cell, meaning_name) = pair(expected.as_str())?;
                 let named = meaning::NAMED.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(meaning_name));
-                self.meanings.push((cell.to_lowercase(), named.ok_or_else(|| invalid(&expected))?.1));
+                let (_, meaning) = named.ok_or_else(|| invalid(&expected))?;
+                self.meanings.push((cell.to_lowercase(), meaning));
             }
             Setting::RefundAmounts => self.signed_refunds = Some(either(["unsigned", "absolute"], ["signed", "net"])?),
             Setting::DateZone => {
@@ -172,7 +175,7 @@ impl Options {
             Setting::Separator => {
                 self.separator = Some(match input.as_bytes() {
                     b"tab" | b"\\t" => b'\t',
-                    [one] if !matches!(one, b'"' | b'\n' | b'\r') => *one,
+                    [byte] if !matches!(byte, b'"' | b'\n' | b'\r') => *byte,
                     _ => return Err(invalid("one character, or `tab`")),
                 });
             }

@@ -33,14 +33,15 @@ impl Options {
         let invalid = |reason: String| Error::Setting(format!("profile {}: {reason}", path.display()));
         let mut bytes = Vec::new();
         let read = std::fs::File::open(path).and_then(|file| file.take(MAX_PROFILE_BYTES + 1).read_to_end(&mut bytes));
-        if read.map_err(|error| invalid(error.to_string()))? as u64 > MAX_PROFILE_BYTES {
+        let size = read.map_err(|error| invalid(error.to_string()))?;
+        if size as u64 > MAX_PROFILE_BYTES {
             return Err(invalid("the file is larger than 1 MiB".to_owned()));
         }
-        let settings: BTreeMap<String, Value> =
-            serde_json::from_str(&decode_file(&bytes).map_err(invalid)?).map_err(|error| {
-                let example = r#"{"amount-column": "Gross"}"#;
-                invalid(format!("line {}: expected a JSON object, such as {example}", error.line()))
-            })?;
+        let json = decode_file(&bytes).map_err(invalid)?;
+        let settings: BTreeMap<String, Value> = serde_json::from_str(&json).map_err(|error| {
+            let example = r#"{"amount-column": "Gross"}"#;
+            invalid(format!("line {}: expected a JSON object, such as {example}", error.line()))
+        })?;
         for (key, values) in settings {
             let setting = Setting::ALL.into_iter().find(|setting| name(*setting) == key);
             let setting = setting.ok_or_else(|| invalid(format!("unknown setting `{}`", excerpt(&key))))?;

@@ -96,8 +96,15 @@ impl Spill {
 
     /// Stores a finding, with an ID that sorts by kind and then by the position of its first line.
     pub(crate) fn add_finding(&mut self, first_line: Option<i64>, finding: &Finding) -> Result<(), Error> {
-        self.findings_without_line += i64::from(first_line.is_none());
-        let id = ((finding.kind as i64) << 48) + first_line.unwrap_or((1 << 47) + self.findings_without_line);
+        // The bits from 48 up hold the kind. Within a kind, the findings without a line come last.
+        let position = match first_line {
+            Some(line) => line,
+            None => {
+                self.findings_without_line += 1;
+                (1 << 47) + self.findings_without_line
+            }
+        };
+        let id = ((finding.kind as i64) << 48) + position;
         self.insert("INSERT INTO findings VALUES (?, ?)", params![id, json(finding)?]).map(drop)
     }
 

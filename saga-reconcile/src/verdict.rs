@@ -232,9 +232,10 @@ impl Case<'_> {
             ),
             _ => String::new(),
         };
-        let warning = match self.tally.may_have_copy {
-            true => "a line may be a copy from another file, so move no money until the bank confirms both: ",
-            false => "",
+        let warning = if self.tally.may_have_copy {
+            "a line may be a copy from another file, so move no money until the bank confirms both: "
+        } else {
+            ""
         };
         format!("{warning}the statement has {}; the journal {journal}{advice}", self.tally.describe())
     }

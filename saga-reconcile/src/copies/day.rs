@@ -1,4 +1,7 @@
 //! The rules that find the copies among the lines of one account, currency and booking day. Does no I/O.
+//!
+//! A *copy* is a line that another file reports too. An *entry* is one booking on the account. It has several lines if
+//! it is an itemized batch, whereas a *total* is a batch that is reported as a single line.
 
 use super::line::{Line, digest};
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
@@ -34,20 +37,28 @@ pub(super) fn copies(lines: Vec<Line>) -> Vec<i64> {
         *entry = Entry { lines: entry.lines + 1, content: entry.content.wrapping_add(line.content()) };
     }
     let mut day = Day { remaining: (0..lines.len()).collect(), lines, entries: &entries };
+    // Another file has the same entry: its reference, this line and all of its other lines agree.
     let same_entry = |line: &Line| Some(digest((line.entry_reference?, entries[&line.entry].content, line.content())));
     day.merge_all(FILES, same_entry, |_, _| true);
+
+    // Another format has a line with the same reference and content.
     let references: [fn(&Line) -> Option<u64>; 2] = [Line::reference, |line| line.entry_reference];
     for reference in references {
         day.merge_all(FORMATS, |line| Some(digest((reference(line)?, line.content()))), |_, _| true);
     }
+
+    // The reference and the amount agree, and one line is a less detailed report of the other.
     for reference in references {
         let fits = |one: &Line, other: &Line| {
             entries[&one.entry].lines == entries[&other.entry].lines && (one.summarizes(other) || other.summarizes(one))
         };
         day.merge_all(FORMATS, |line| Some(digest((reference(line)?, line.amount))), fits);
     }
+
+    // The content agrees, and the references do not contradict that.
     let fits = |one: &Line, other: &Line| !conflict(one.entry_reference, other.entry_reference);
     day.merge_all(FORMATS, |line| Some(line.content()), fits);
+
     day.merge_split_batches();
     day.merge_totals_by_reference();
     day.merge_totals_by_amount();
@@ -70,7 +81,9 @@ impl Day<'_> {
     fn groups(&self, key: impl Fn(&Line) -> Option<u64>) -> Vec<Vec<usize>> {
         let mut groups = BTreeMap::<u64, Vec<usize>>::new();
         for &at in &self.remaining {
-            key(&self.lines[at]).into_iter().for_each(|key| groups.entry(key).or_default().push(at));
+            if let Some(key) = key(&self.lines[at]) {
+                groups.entry(key).or_default().push(at);
+            }
         }
         groups.into_values().collect()
     }
@@ -105,13 +118,14 @@ impl Day<'_> {
     /// Removes a copy. The lines that replace it inherit its origins, so they cannot replace a duplicate of it too.
     fn replace(&mut self, copy: usize, kept: &[usize]) {
         self.remaining.remove(&copy);
-        let (files, formats) = (self.lines[copy].files.clone(), self.lines[copy].formats.clone());
+        let files = self.lines[copy].files.clone();
+        let formats = self.lines[copy].formats.clone();
         for &at in kept {
             let line = &mut self.lines[at];
-            for (own, more) in [(&mut line.files, &files), (&mut line.formats, &formats)] {
-                own.extend(more);
-                own.sort_unstable();
-                own.dedup();
+            for (origins, inherited) in [(&mut line.files, &files), (&mut line.formats, &formats)] {
+                origins.extend(inherited);
+                origins.sort_unstable();
+                origins.dedup();
             }
         }
     }

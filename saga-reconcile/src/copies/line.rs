@@ -34,6 +34,7 @@ pub(super) struct Line {
 impl Line {
     pub(super) fn new(id: i64, file: &str, format: &str, row: &Row, entry: &CamtEntry) -> Line {
         let mut words = BTreeMap::<&str, i64>::new();
+        // Count the words of the row without its date, which is the first cell, and subtract the bank's references.
         for (texts, count) in [(row.cells.get(1..).unwrap_or_default(), 1), (&entry.bank_ids, -1)] {
             for word in texts.iter().flat_map(|text| text.split_whitespace()) {
                 *words.entry(word).or_default() += count;

@@ -47,7 +47,8 @@ impl Copies {
     pub(crate) fn add(&self, id: i64, file: &str, format: &str, row: &Row) -> Result<(), Error> {
         let Some(entry) = &row.entry else { return Ok(()) };
         let line = serde_json::to_string(&Line::new(id, file, format, row, entry))?;
-        let (source, why) = (Some(file.to_owned()), PassedOverAs::InOtherFile);
+        let source = Some(file.to_owned());
+        let why = PassedOverAs::InOtherFile;
         let copy =
             serde_json::to_string(&PassedOver { line: row.line, source, amount: None, why, text: row.excerpt() })?;
         let values =
