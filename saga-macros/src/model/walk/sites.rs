@@ -1,4 +1,6 @@
 //! Walks awaited calls, the only places where a body may wait, and rejects other uses of `.await` and the handle.
+//!
+//! A *site* is the node of an awaited call. The parent module defines *handle* and *evidence*.
 
 use super::evidence::{Holds, settle};
 use super::{Reading, Walk};
@@ -14,7 +16,7 @@ use crate::source;
 use crate::syntax::{as_ident, as_int, ends_in, is_one_of, mentions, uses};
 use proc_macro2::TokenStream;
 use quote::ToTokens;
-use syn::{Expr, ExprAwait, ExprCall, ExprMethodCall, PathArguments};
+use syn::{AngleBracketedGenericArguments, Expr, ExprAwait, ExprCall, ExprMethodCall, ExprPath, Path, PathArguments};
 
 /// The methods that may be chained to a wait for a signal before `.await`.
 const WAIT_METHODS: &[&str] = &["within", "until", "forever", "matching", "any"];
@@ -42,6 +44,39 @@ fn is_only_used_as_wait(tokens: TokenStream, variable: &syn::Ident) -> bool {
         (Ident(_), rest) => matches!(rest, [Punct(dot), Ident(_), ..] if dot.as_char() == '.'),
         _ => true,
     })
+}
+
+/// An awaited call that takes the handle, such as `signal::<M>(cx).any().within(..)`.
+struct AwaitedCall<'e> {
+    /// The call without its chained methods: `signal::<M>(cx)`.
+    call: &'e ExprCall,
+    /// The callee: `signal::<M>`.
+    function: &'e ExprPath,
+    /// The chained methods, last method first.
+    chained: Vec<&'e ExprMethodCall>,
+}
+
+impl AwaitedCall<'_> {
+    /// Returns the last chained call of this method.
+    fn chained_call(&self, method: &str) -> Option<&ExprMethodCall> {
+        self.chained.iter().copied().find(|call| call.method == method)
+    }
+}
+
+/// The first and last node of one call. They differ only for an `undo` of several steps.
+struct SiteNodes {
+    first: usize,
+    last: usize,
+}
+
+/// Splits `signal::<M>` into `signal` and `::<M>`.
+fn split_generics(path: &Path) -> (Path, Option<AngleBracketedGenericArguments>) {
+    let mut path = path.clone();
+    let arguments = path.segments.last_mut().map(|last| std::mem::take(&mut last.arguments));
+    match arguments {
+        Some(PathArguments::AngleBracketed(generics)) => (path, Some(generics)),
+        _ => (path, None),
+    }
 }
 
 impl Walk<'_> {
@@ -92,8 +127,79 @@ impl Walk<'_> {
 
     /// Walks an awaited call, and sets `result_node` to its node if its value is a `Result`.
     fn awaited_call(&mut self, wait: &ExprAwait, mut from: Frontier, result_node: &mut Option<usize>) -> Outcome {
+        let Some(awaited) = self.parse_awaited_call(wait) else { return Outcome::unknown(from) };
+        if self.report_invalid_call(&awaited) {
+            return Outcome::unknown(from);
+        }
+        let AwaitedCall { call, function, .. } = awaited;
+
+        // Walk the arguments after the handle, which are evaluated before the call.
+        let chained_arguments = awaited.chained.iter().rev().flat_map(|method| &method.args);
+        for argument in call.args.iter().chain(chained_arguments).skip(1) {
+            from = self.expr(argument, from).all();
+        }
+        let (path, mut generics) = split_generics(&function.path);
+        let is_part = self.context.parts.contains(&path);
+        if is_part {
+            // The graph of a generic part is the same for all types.
+            generics = None;
+        }
+
+        // Handle the built-in calls that have rules of their own.
+        let is_named = |names: &[&str]| ends_in(&path, names);
+        if is_named(&["signal"]) && generics.is_none() {
+            self.errors.at(function, messages::SIGNAL_WITHOUT_TYPE);
+            return Outcome::unknown(from);
+        }
+        if publishes_state(call) {
+            self.record_state_type(function, generics.take());
+        }
+        if is_named(&["again", "continue_as_new"])
+            && started_saga(call).is_some_and(|saga| saga.is_ident(&self.context.signature.ident))
+        {
+            return self.continue_as_new(function, call.args.get(1), from);
+        }
+        if is_named(&["since"])
+            && let Some(number) = call.args.get(1).and_then(as_int)
+            && let Ok(version) = number.base10_parse()
+        {
+            self.graph.since.push((version, number.span()));
+        }
+        let mut at = function.to_token_stream();
+        let mut child = None;
+        if is_named(&["child", "start_detached"]) {
+            let Some(saga) = self.valid_started_saga(&awaited, &path) else { return Outcome::unknown(from) };
+            at = saga.to_token_stream();
+            child = Some(self.graph.path(saga));
+        }
+        let evidence = if is_named(&["undo"]) { call.args.get(1) } else { None };
+        let undone = self.steps_undone_with(evidence);
+        if undone.iter().flatten().any(|step| ends_in(step, &["child"])) {
+            self.inline_errors.instead_of(call, evidence, messages::UNDO_OF_A_CHILD);
+            return Outcome::unknown(from);
+        }
+
+        let is_wait = generics.is_some() || !awaited.chained.is_empty() || is_named(WAITS);
+        let returns_result = !(is_wait || publishes_state(call) || is_named(&["start_detached"]));
+        let site = Site { path: self.graph.path(&path), child, is_part, ..self.site_of_wait(&awaited, generics) };
+        let nodes = self.place_site(&site, &undone, evidence, at, from);
+        if !returns_result {
+            return Outcome::unknown(vec![Exit::new(nodes.last, On::Any)]);
+        }
+        *result_node = Some(nodes.first);
+
+        let mut ok = vec![Exit::new(nodes.last, On::Done)];
+        // A part's own graph records the evidence that it consumes.
+        if !is_part && child.is_none() {
+            self.settle_consumed_evidence(call, &mut ok);
+        }
+        Outcome { ok, err: vec![Exit::new(nodes.last, On::Refused)], other: Vec::new() }
+    }
+
+    /// Splits an awaited expression into the call and its chained methods. Returns `None`, and reports the reason, if
+    /// it is not a call of a path with the handle.
+    fn parse_awaited_call<'e>(&mut self, wait: &'e ExprAwait) -> Option<AwaitedCall<'e>> {
         let mut base = plain(&wait.base);
-        // Split `signal::<M>(cx).any().within(..)` into the call and its chained methods, last method first.
         let mut chained = Vec::new();
         while let Expr::MethodCall(call) = base {
             if !takes_handle(chain_root(base), self.handle) {
@@ -102,146 +208,151 @@ impl Walk<'_> {
             chained.push(call);
             base = plain(&call.receiver);
         }
-        let Expr::Call(call) = base else { return self.not_journaled(wait, from) };
-        if !is_handle(call.args.first(), self.handle) {
-            return self.not_journaled(wait, from);
-        }
+        let call = match base {
+            Expr::Call(call) if is_handle(call.args.first(), self.handle) => call,
+            _ => {
+                self.report_not_journaled(wait);
+                return None;
+            }
+        };
         let Expr::Path(function) = plain(&call.func) else {
             self.errors.at(&call.func, messages::CALLED_BY_VALUE);
-            return Outcome::unknown(from);
+            return None;
         };
-        // A module that is imported inside the body can shadow a step too.
-        let first = function.path.segments.first().map(|first| &first.ident);
-        if let Some(name) = first.filter(|name| self.declared.contains(&name.to_string())) {
-            self.errors.at(name, messages::bound_inside(name));
-            return Outcome::unknown(from);
-        }
-        if let Some(unknown) = chained.iter().find(|call| !is_one_of(&call.method, WAIT_METHODS)) {
-            self.inline_errors.at(call, &unknown.method, messages::chained_before_await(&unknown.method));
-            return Outcome::unknown(from);
-        }
-        if is_constructor(&call.func)
-            || function.qself.is_some()
-            || function.path.segments.iter().rev().skip(1).any(|part| !part.arguments.is_none())
-        {
-            self.errors.at(function, messages::CALLED_BY_VALUE);
-            return Outcome::unknown(from);
-        }
-        // Walk the arguments after the handle, which are evaluated before the call.
-        for argument in call.args.iter().chain(chained.iter().rev().flat_map(|call| &call.args)).skip(1) {
-            from = self.expr(argument, from).all();
-        }
-        let mut path = function.path.clone();
-        let mut generics = path.segments.last_mut().and_then(|last| match std::mem::take(&mut last.arguments) {
-            PathArguments::AngleBracketed(generics) => Some(generics),
-            _ => None,
-        });
-        let is_part = self.context.parts.contains(&path);
-        // The graph of a generic part is the same for all types.
-        generics.take_if(|_| is_part);
-        // Handle the built-in calls that have rules of their own.
-        let is = |names: &[&str]| ends_in(&path, names);
-        if generics.is_none() && is(&["signal"]) {
-            self.errors.at(function, messages::SIGNAL_WITHOUT_TYPE);
-            return Outcome::unknown(from);
-        }
-        if publishes_state(call) {
-            self.record_state_type(function, generics.take());
-        }
-        if is(&["again", "continue_as_new"])
-            && started_saga(call).is_some_and(|saga| saga.is_ident(&self.context.signature.ident))
-        {
-            return self.continue_as_new(function, call.args.get(1), from);
-        }
-        if let Some(number) = call.args.get(1).and_then(as_int).filter(|_| is(&["since"])) {
-            self.graph.since.extend(number.base10_parse().ok().map(|version| (version, number.span())));
-        }
-        let child = match is(&["child", "start_detached"]).then(|| started_saga(call)) {
-            Some(None) => {
-                let message =
-                    if is(&["child"]) { messages::CHILD_WITHOUT_SAGA } else { messages::DETACHED_WITHOUT_SAGA };
-                self.errors.at(function, message);
-                return Outcome::unknown(from);
-            }
-            Some(Some(saga)) if saga.is_ident(&self.context.signature.ident) => {
-                self.inline_errors.instead_of(call, saga, messages::CHILD_OF_ITSELF);
-                return Outcome::unknown(from);
-            }
-            child => child.flatten(),
-        };
-        // Collect the properties of the node. A plain value is one that is not a `Result`.
-        let value_is_plain =
-            generics.is_some() || !chained.is_empty() || is(WAITS) || publishes_state(call) || is(&["start_detached"]);
+        Some(AwaitedCall { call, function, chained })
+    }
 
-        let at = child.map_or_else(|| function.to_token_stream(), ToTokens::to_token_stream);
-        let child = child.map(|saga| self.graph.path(saga));
-        let chooses = chained.iter().any(|call| call.method == "matching" || call.method == "any");
-        let is_forever = chained.iter().any(|call| call.method == "forever");
-        let matching = chained.iter().find(|call| call.method == "matching");
-        let (matches, values) = (matching.is_some(), matching.map_or(&call.args, |matching| &matching.args));
+    /// Reports a callee that cannot be a step, or an unknown chained method. Returns whether it did.
+    fn report_invalid_call(&mut self, awaited: &AwaitedCall<'_>) -> bool {
+        let call = awaited.call;
+        let function = awaited.function;
+        // A module that is imported inside the body can shadow a step too.
+        if let Some(first) = function.path.segments.first()
+            && self.declared.contains(&first.ident.to_string())
+        {
+            self.errors.at(&first.ident, messages::bound_inside(&first.ident));
+            return true;
+        }
+        if let Some(unknown) = awaited.chained.iter().find(|call| !is_one_of(&call.method, WAIT_METHODS)) {
+            self.inline_errors.at(call, &unknown.method, messages::chained_before_await(&unknown.method));
+            return true;
+        }
+        let has_generic_parent = function.path.segments.iter().rev().skip(1).any(|parent| !parent.arguments.is_none());
+        let is_qualified_by_type = function.qself.is_some() || has_generic_parent;
+        if is_constructor(&call.func) || is_qualified_by_type {
+            self.errors.at(function, messages::CALLED_BY_VALUE);
+            return true;
+        }
+        false
+    }
+
+    /// Returns the saga that `child` or `start_detached` starts. Returns `None`, and reports the reason, if the call
+    /// names no saga, or names the saga that is being walked.
+    fn valid_started_saga<'e>(&mut self, awaited: &AwaitedCall<'e>, callee: &Path) -> Option<&'e Path> {
+        let Some(saga) = started_saga(awaited.call) else {
+            let is_child = ends_in(callee, &["child"]);
+            let message = if is_child { messages::CHILD_WITHOUT_SAGA } else { messages::DETACHED_WITHOUT_SAGA };
+            self.errors.at(awaited.function, message);
+            return None;
+        };
+        if saga.is_ident(&self.context.signature.ident) {
+            self.inline_errors.instead_of(awaited.call, saga, messages::CHILD_OF_ITSELF);
+            return None;
+        }
+        Some(saga)
+    }
+
+    /// Returns the steps that an `undo` of this evidence undoes. Returns `[None]` if they are unknown, and for other
+    /// calls, which pass no evidence here.
+    fn steps_undone_with(&self, evidence: Option<&Expr>) -> Vec<Option<Path>> {
+        if let Some(variable) = evidence.map(plain).and_then(as_ident)
+            && let Some(steps) = self.known.evidence.get(&variable.to_string())
+        {
+            return steps.clone();
+        }
+        vec![None]
+    }
+
+    /// Returns a site with only the properties that describe how the call waits.
+    fn site_of_wait(&self, awaited: &AwaitedCall<'_>, generics: Option<AngleBracketedGenericArguments>) -> Site {
+        let matching = awaited.chained_call("matching");
+        let chooses = matching.is_some() || awaited.chained_call("any").is_some();
+        // A wait has stated its limit if it has a method besides the one that chooses the signal.
+        let states_limit = awaited.chained.len() > usize::from(chooses);
+        let values = matching.map_or(&awaited.call.args, |matching| &matching.args);
         let is_alike_for_all_items =
             self.item_names.as_ref().is_some_and(|names| !names.iter().any(|name| uses(values, name)));
-        // A wait has stated its limit if it has a method besides the one that chooses the signal.
-        let bounded = generics.is_none() || chained.len() > usize::from(chooses);
-        // For an `undo`, find the steps that it undoes. `undone` is `[None]` if they are unknown, and for other calls.
-        let evidence = call.args.get(1).filter(|_| is(&["undo"]));
-        let variable = evidence.map(plain).and_then(as_ident).map(ToString::to_string);
-        let undone =
-            variable.as_ref().and_then(|name| self.known.evidence.get(name).cloned()).unwrap_or_else(|| vec![None]);
-        let parameter = variable.and_then(|name| self.evidence_parameters.get(&name).cloned());
-        if undone.iter().flatten().any(|step| ends_in(step, &["child"])) {
-            self.inline_errors.instead_of(call, evidence, messages::UNDO_OF_A_CHILD);
-            return Outcome::unknown(from);
+        Site {
+            bounded: generics.is_none() || states_limit,
+            chooses,
+            matches: matching.is_some(),
+            is_alike_for_all_items,
+            is_forever: awaited.chained_call("forever").is_some(),
+            generics,
+            ..Site::default()
         }
-        // Add the node.
-        let path = self.graph.path(&path);
+    }
+
+    /// Adds a node for each entry of `undone`, which is the result of [`Self::steps_undone_with`] for `evidence`.
+    fn place_site(
+        &mut self,
+        site: &Site,
+        undone: &[Option<Path>],
+        evidence: Option<&Expr>,
+        at: TokenStream,
+        from: Frontier,
+    ) -> SiteNodes {
         let undone: Vec<Option<usize>> =
             undone.iter().map(|step| step.as_ref().map(|step| self.graph.path(step))).collect();
-        let site = |undone| Site {
-            path,
-            bounded,
-            chooses,
-            matches,
-            is_alike_for_all_items,
-            is_forever,
-            generics: generics.clone(),
-            child,
-            undone,
-            is_part,
-        };
-        let mut node = self.graph.place(Kind::Site(site(undone[0])), at, from);
-        *result_node = (!value_is_plain).then_some(node);
-        self.graph.undone_parameters.extend(parameter.map(|step| (node, step)));
-        let source = match evidence.map(|evidence| self.held(evidence)) {
-            Some(holds @ (Holds::Evidence { .. } | Holds::OfPart { .. })) => holds.settles().pop(),
-            _ => None,
-        };
-        // A parameter's step is taken from its type, because an import may have renamed it.
-        let source = source.map(|settle| settle.source).filter(|source| !matches!(source, Source::Step(_)));
-        self.graph.undone_calls.extend(source.filter(|_| undone[0].is_none()).map(|source| (node, source)));
-        // Undoing a step also undoes the steps whose evidence it consumed, so add a node for each of them. Only the
-        // first node gets an assertion.
-        for taken in &undone[1..] {
-            let before = vec![Exit::new(node, On::Done)];
-            node = self.graph.place(Kind::Site(site(*taken)), TokenStream::new(), before);
-        }
-        let end = |on| vec![Exit::new(node, on)];
-        if value_is_plain {
-            return Outcome::unknown(end(On::Any));
-        }
-        // A step that takes evidence by value consumes it, and so does `undo`. A part's own graph records what it
-        // consumes.
-        let mut ok = end(On::Done);
-        for argument in call.args.iter().skip(1).filter(|_| !is_part && child.is_none()) {
-            if let holds @ (Holds::Evidence { .. } | Holds::OfPart { .. }) = self.held(argument) {
-                settle(&mut ok, &holds.settles());
+        let kind = |undone| Kind::Site(Site { undone, generics: site.generics.clone(), ..*site });
+        let first = self.graph.place(kind(undone[0]), at, from);
+        if let Some(evidence) = evidence {
+            self.record_undone_parameter(first, evidence);
+            if undone[0].is_none() {
+                self.record_undone_call(first, evidence);
             }
         }
-        Outcome { ok, err: end(On::Refused), other: Vec::new() }
+        // Undoing a step also undoes the steps whose evidence it consumed, so add a node for each of them. Only the
+        // first node gets an assertion.
+        let mut last = first;
+        for consumed in &undone[1..] {
+            last = self.graph.place(kind(*consumed), TokenStream::new(), vec![Exit::new(last, On::Done)]);
+        }
+        SiteNodes { first, last }
+    }
+
+    /// Records the step that the `undo` at `node` undoes, if its evidence is a parameter of the part.
+    fn record_undone_parameter(&mut self, node: usize, evidence: &Expr) {
+        if let Some(variable) = as_ident(plain(evidence))
+            && let Some(step) = self.evidence_parameters.get(&variable.to_string())
+        {
+            self.graph.undone_parameters.push((node, step.clone()));
+        }
+    }
+
+    /// Records a call that the evidence may come from, for an `undo` whose step is unknown.
+    fn record_undone_call(&mut self, node: usize, evidence: &Expr) {
+        let holds = self.held(evidence);
+        if matches!(holds, Holds::Evidence { .. } | Holds::OfPart { .. })
+            && let Some(settled) = holds.settles().pop()
+            // A parameter's step is taken from its type, because an import may have renamed it.
+            && !matches!(settled.source, Source::Step(_))
+        {
+            self.graph.undone_calls.push((node, settled.source));
+        }
+    }
+
+    /// Settles, on the `ok` exits, the evidence that a step or an `undo` takes by value, and therefore consumes.
+    fn settle_consumed_evidence(&self, call: &ExprCall, ok: &mut Frontier) {
+        for argument in call.args.iter().skip(1) {
+            if let holds @ (Holds::Evidence { .. } | Holds::OfPart { .. }) = self.held(argument) {
+                settle(ok, &holds.settles());
+            }
+        }
     }
 
     /// Records the type in `publish_state`. A saga may use only one, so that readers know how to deserialize its state.
-    fn record_state_type(&mut self, at: &syn::ExprPath, state: Option<syn::AngleBracketedGenericArguments>) {
+    fn record_state_type(&mut self, at: &ExprPath, state: Option<AngleBracketedGenericArguments>) {
         match (state, &self.graph.state) {
             _ if self.context.is_part => self.errors.at(at, messages::STATE_IN_A_PART),
             (None, _) => self.errors.at(at, messages::STATE_WITHOUT_TYPE),
@@ -253,7 +364,7 @@ impl Walk<'_> {
     }
 
     /// Reports an awaited expression that is not a call with the handle.
-    fn not_journaled(&mut self, wait: &ExprAwait, from: Frontier) -> Outcome {
+    fn report_not_journaled(&mut self, wait: &ExprAwait) {
         match plain(&wait.base) {
             // `check::forbidden` reports this call, and suggests a replacement.
             Expr::Call(call) if source::called(call).is_some() => {}
@@ -265,7 +376,6 @@ impl Walk<'_> {
                 None => self.inline_errors.at(base, base, messages::not_journaled(self.handle)),
             },
         }
-        Outcome::unknown(from)
     }
 
     /// Returns a more specific message if the awaited expression contains a step.
@@ -285,14 +395,13 @@ impl Walk<'_> {
                 Some(Expr::Reference(borrowed)) if is_handle(Some(&borrowed.expr), handle) => {
                     Some(messages::borrowed_again(handle))
                 }
-                _ => call.args.iter().any(|inner| takes_handle(chain_root(inner), handle)).then(|| {
-                    match plain(&call.func) {
-                        Expr::Path(path) if path.path.is_ident("timeout") => {
-                            messages::forbidden(path, &messages::LIMIT)
-                        }
-                        _ => messages::awaited_inside(handle),
+                _ if call.args.iter().any(|inner| takes_handle(chain_root(inner), handle)) => match plain(&call.func) {
+                    Expr::Path(path) if path.path.is_ident("timeout") => {
+                        Some(messages::forbidden(path, &messages::LIMIT))
                     }
-                }),
+                    _ => Some(messages::awaited_inside(handle)),
+                },
+                _ => None,
             },
             _ => None,
         }
@@ -319,7 +428,7 @@ impl Walk<'_> {
     /// completion works.
     pub(super) fn report_unawaited(&mut self, expr: &Expr) -> bool {
         let is_unawaited = is_call_or_wait(expr, self.handle);
-        if let (true, Expr::Call(call)) = (is_unawaited, chain_root(expr)) {
+        if is_unawaited && let Expr::Call(call) = chain_root(expr) {
             self.errors.at(&call.func, messages::not_awaited(self.handle));
             self.handle_misused = true;
         }
@@ -337,7 +446,8 @@ impl Walk<'_> {
 
     pub(super) fn method(&mut self, call: &ExprMethodCall, from: Frontier) -> Outcome {
         if takes_handle(chain_root(&call.receiver), self.handle) {
-            let (base, message) = (chain_root(&call.receiver), messages::not_awaited(self.handle));
+            let base = chain_root(&call.receiver);
+            let message = messages::not_awaited(self.handle);
             // For a wait method, wrap the whole chain in the error, so that the calls inside it keep their types.
             match is_one_of(&call.method, WAIT_METHODS) && is_call_or_wait(&call.receiver, self.handle) {
                 true => self.inline_errors.at(call, base, message),
