@@ -27,16 +27,18 @@ pub(in crate::check) fn check(step: &StepModel, sent: &Sent, errors: &mut Errors
     {
         errors.warn(unawaited.name.span(), messages::never_runs(&unawaited.name));
     }
-    for (outer, name) in [("compensable", "undo"), ("verifiable", "check")] {
-        if let Some(path) = step.settings.inside(outer).and_then(|inside| inside.path(name))
-            && let Some(companion) = Companion::of(path, step)
+    for (group, property, role) in [("compensable", "undo", Role::Undo), ("verifiable", "check", Role::Check)] {
+        if let Some(path) = step.settings.inside(group).and_then(|inside| inside.path(property))
+            && let Some(companion) = Companion::of(path, step, role)
         {
-            if let Some(input) = companion.input_in_place_of_output(step).filter(|_| name == "undo") {
+            if companion.is_undo()
+                && let Some(input) = companion.input_in_place_of_output(step)
+            {
                 errors.at(path, messages::input_in_place_of_output(input));
             }
             let forms = Forms::compare(step, sent, &companion.forms());
             let defined = format!("`{}` is defined", companion.function.sig.ident);
-            if let Some(warning) = companion.first_warning(step, &body, sent, &forms, name == "undo") {
+            if let Some(warning) = companion.first_warning(step, &body, sent, &forms) {
                 errors.warn(path.span(), warning.with_line(&defined, companion.line));
             } else if let Forms::DifferIf(condition) = forms {
                 errors.warn_if(path.span(), &condition, messages::KEY_FORMS_DIFFER.with_line(&defined, companion.line));
@@ -45,8 +47,14 @@ pub(in crate::check) fn check(step: &StepModel, sent: &Sent, errors: &mut Errors
     }
 }
 
+enum Role {
+    Undo,
+    Check,
+}
+
 /// An undo or a check.
 struct Companion {
+    role: Role,
     /// Parsed from the text of the file, so a warning cannot point into it.
     function: ItemFn,
     line: usize,
@@ -54,59 +62,94 @@ struct Companion {
     /// Whether it takes a `StepCx`. In an undo, `StepCx::key` returns the undo's own key, not the step's.
     takes_step_cx: bool,
     sent: Sent,
+    /// The source of its body, without spaces.
     text: String,
 }
 
 impl Companion {
-    fn of(path: &Path, step: &StepModel) -> Option<Companion> {
+    fn of(path: &Path, step: &StepModel, role: Role) -> Option<Companion> {
         let name = path.get_ident()?;
         let file = source::around(name)?;
-        let (function, head) = (file.function(name, "Cx")?, format!("async fn {name}("));
+        let function = file.function(name, "Cx")?;
+        let head = format!("async fn {name}(");
         let line = file.text.lines().position(|line| line.contains(&head))? + 1;
         let Some(FnArg::Typed(first)) = function.sig.inputs.first() else { return None };
         let (Type::Reference(borrowed), Pat::Ident(context)) = (&*first.ty, &*first.pat) else { return None };
-        let (context, takes_step_cx) = (context.ident.clone(), arguments(&borrowed.elem, "StepCx").is_some());
+        let context = context.ident.clone();
+        let takes_step_cx = arguments(&borrowed.elem, "StepCx").is_some();
         let body = function.block.to_token_stream();
-        let (sent, text) = (Sent::by(&body, &context, &step.item.signature.ident), body.to_string().replace(' ', ""));
-        Some(Companion { function, line, context, takes_step_cx, sent, text })
+        let sent = Sent::by(&body, &context, &step.item.signature.ident);
+        let text = body.to_string().replace(' ', "");
+        Some(Companion { role, function, line, context, takes_step_cx, sent, text })
+    }
+
+    fn is_undo(&self) -> bool {
+        matches!(self.role, Role::Undo)
     }
 
     /// Returns the first warning that applies to this companion. `body` and `sent` are those of the step.
-    fn first_warning(
-        &self,
-        step: &StepModel,
-        body: &Block,
-        sent: &Sent,
-        forms: &Forms,
-        is_undo: bool,
-    ) -> Option<Warning> {
-        let text = &self.text;
-        let uses =
-            |method: &str| ["()", "_in("].iter().any(|end| text.contains(&format!("{}.{method}{end}", self.context)));
-        // First, the mistakes in the companion's calls and in its use of the transaction.
-        let (in_step, here) = (Calls::of(body), Calls::of(&self.function.block));
-        if let Some(unawaited) = here.unawaited(&self.context, &in_step.awaited) {
+    fn first_warning(&self, step: &StepModel, body: &Block, sent: &Sent, forms: &Forms) -> Option<Warning> {
+        let step_calls = Calls::of(body);
+        let calls = Calls::of(&self.function.block);
+        if let Some(unawaited) = calls.unawaited(&self.context, &step_calls.awaited) {
             return Some(messages::never_runs(&unawaited.name));
         }
-        if let Some(transaction) = step.transaction.as_ref().filter(|_| is_undo)
-            && !matches!(self.function.sig.inputs.iter().nth(1), Some(FnArg::Typed(second))
-                if matches!(&*second.ty, Type::Reference(borrowed) if borrowed.mutability.is_some()))
-        {
+        if let Some(warning) = self.transaction_warning(step) {
+            return Some(warning);
+        }
+        let repeats_the_step = || only_awaits(body) && calls.repeats(&step_calls);
+        if !self.is_undo() && repeats_the_step() {
+            return Some(messages::CHECK_THAT_SENDS);
+        }
+        if let Some(warning) = self.sent_key_warning(forms) {
+            return Some(warning);
+        }
+        // The remaining warnings apply only if nothing but the key can identify the effect.
+        if self.uses_other_parameters() {
+            return None;
+        }
+        let uses_only_its_own_key = self.takes_step_cx && self.uses_key("key") && !self.uses_key("effect_key");
+        if self.is_undo() && uses_only_its_own_key {
+            return Some(messages::UNDO_WITH_ITS_OWN_KEY);
+        }
+        if self.uses_key("effect_key") && step.transaction.is_none() {
+            return self.effect_key_warning(step, body, sent, &step_calls);
+        }
+        None
+    }
+
+    /// Returns whether the companion calls this method on its context, or the method's `_in(..)` variant.
+    fn uses_key(&self, method: &str) -> bool {
+        ["()", "_in("].iter().any(|end| self.text.contains(&format!("{}.{method}{end}", self.context)))
+    }
+
+    /// Warns if the step is transactional, and the companion lacks the transaction or has an effect outside it.
+    fn transaction_warning(&self, step: &StepModel) -> Option<Warning> {
+        let transaction = step.transaction.as_ref()?;
+        // The transaction is the parameter after the context.
+        let parameter = match self.function.sig.inputs.iter().nth(1) {
+            Some(FnArg::Typed(parameter)) => Some(parameter),
+            _ => None,
+        };
+        let takes_transaction = parameter.is_some_and(|parameter| is_mutable_reference(&parameter.ty));
+        if self.is_undo() && !takes_transaction {
             return Some(messages::undo_without_the_transaction(transaction));
         }
-        if let (Some(_), Some(FnArg::Typed(transaction))) = (&step.transaction, self.function.sig.inputs.iter().nth(1))
-            && let Some(name) = names(&transaction.pat).first()
+        if let Some(parameter) = parameter
+            && let Some(name) = names(&parameter.pat).first()
             && key_usage::effect_outside_transaction(&self.function.block, name).is_some()
         {
             return Some(messages::NOT_ROLLED_BACK);
         }
-        if !is_undo && only_awaits(body) && here.repeats(&in_step) {
-            return Some(messages::CHECK_THAT_SENDS);
-        }
-        // Then the mistakes in the key that it sends.
-        if is_undo && self.sends_the_key_of_the_step(text) {
-            let own = if self.takes_step_cx { "key" } else { "undo_key" };
-            let call = if text.contains(".effect_key_in(") { format!("{own}_in(..)") } else { format!("{own}()") };
+        None
+    }
+
+    /// Warns if the companion sends the wrong key, a shortened key, or a form that the step does not send.
+    fn sent_key_warning(&self, forms: &Forms) -> Option<Warning> {
+        if self.is_undo() && self.sends_the_key_of_the_step() {
+            let method = if self.takes_step_cx { "key" } else { "undo_key" };
+            let names_a_form = self.text.contains(".effect_key_in(");
+            let call = if names_a_form { format!("{method}_in(..)") } else { format!("{method}()") };
             return Some(messages::undo_with_the_key_of_the_step(&call));
         }
         let has_other_id = self.uses_other_parameters();
@@ -116,23 +159,20 @@ impl Companion {
         if matches!(forms, Forms::Differ) {
             return Some(messages::KEY_FORMS_DIFFER);
         }
-        // The remaining warnings apply only if nothing but the key can identify the effect.
-        if has_other_id {
-            return None;
-        }
-        if is_undo && self.takes_step_cx && uses("key") && !uses("effect_key") {
-            return Some(messages::UNDO_WITH_ITS_OWN_KEY);
-        }
-        let (Some(context), true) = (&step.context, uses("effect_key") && step.transaction.is_none()) else {
-            return None;
-        };
+        None
+    }
+
+    /// Warns if the companion looks up the effect by `effect_key`, but the step has altered its key or not sent it.
+    /// `body` and `sent` are those of the step.
+    fn effect_key_warning(&self, step: &StepModel, body: &Block, sent: &Sent, step_calls: &Calls) -> Option<Warning> {
+        let context = step.context.as_ref()?;
         let uses_whole_key = key_usage::is_sent_unchanged(&self.function.block, &self.context);
         let sends_whole_key = key_usage::is_sent_unchanged(body, context) || key_usage::is_parsed(body, context);
         match key_usage::analyse(&step.item.body, context) {
             // The step already gets a warning for its shortened key.
             _ if shortened_keys::in_step(step, sent).is_some() => None,
             Key::Sent if uses_whole_key && !sends_whole_key => Some(messages::KEY_IN_ANOTHER_FORM),
-            Key::NotSent | Key::Discarded(_) if !in_step.awaited.is_empty() && !step.sends_its_key() => {
+            Key::NotSent | Key::Discarded(_) if !step_calls.awaited.is_empty() && !step.sends_its_key() => {
                 Some(messages::KEY_THAT_WAS_NOT_SENT)
             }
             _ => None,
@@ -146,8 +186,10 @@ impl Companion {
             step.settings.get_inside("compensable", "needs")?;
         }
         let mut parameters = typed_inputs(&self.function.sig).skip(1 + usize::from(step.transaction.is_some()));
-        let only =
-            parameters.next().filter(|only| matches!(*only.ty, Type::Reference(_)) && parameters.next().is_none())?;
+        let only = parameters.next()?;
+        if !matches!(*only.ty, Type::Reference(_)) || parameters.next().is_some() {
+            return None;
+        }
         step.inputs.iter().map(|input| &input.name).find(|name| names(&only.pat).contains(&name.to_string()))
     }
 
@@ -160,8 +202,9 @@ impl Companion {
     }
 
     /// Matches `request.header("Idempotency-Key", cx.effect_key())`, which reuses the key of the step's request.
-    fn sends_the_key_of_the_step(&self, text: &str) -> bool {
-        let (text, key) = (text.to_lowercase().replace('&', ""), format!("{}.effect_key", self.context).to_lowercase());
+    fn sends_the_key_of_the_step(&self) -> bool {
+        let text = self.text.to_lowercase().replace('&', "");
+        let key = format!("{}.effect_key", self.context).to_lowercase();
         text.contains(&format!("idempotency-key\",{key}"))
     }
 
@@ -171,6 +214,10 @@ impl Companion {
         let keys = self.sent.whole().filter(|key| key.origin != Origin::Own);
         keys.filter(|key| !key.may_describe() || !self.uses_other_parameters()).map(|key| &key.form).collect()
     }
+}
+
+fn is_mutable_reference(ty: &Type) -> bool {
+    matches!(ty, Type::Reference(borrowed) if borrowed.mutability.is_some())
 }
 
 /// The result of comparing the key forms that a companion uses with those that its step sends.
@@ -271,8 +318,11 @@ impl Calls {
     /// some call on the environment is awaited, in this function or in `elsewhere`.
     fn unawaited(&self, context: &Ident, elsewhere: &[Call]) -> Option<&Call> {
         let is_async = self.awaited.iter().chain(elsewhere).any(|call| call.env_of.is_some());
+        if !is_async {
+            return None;
+        }
         let is_here = |call: &&Call| call.env_of.as_ref().and_then(as_ident) == Some(context);
-        self.dropped.iter().find(is_here).filter(|_| is_async)
+        self.dropped.iter().find(is_here)
     }
 
     /// Returns whether this function repeats verbatim each call that the step awaits.
