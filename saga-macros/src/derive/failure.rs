@@ -34,73 +34,13 @@ enum Class {
 }
 
 pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors) -> TokenStream {
-    let krate = krate(library, "failure", &input.attrs);
     let name = &input.ident;
-    let (generics, types, clause) = input.generics.split_for_impl();
-    let (mut classes, mut codes, mut references, mut waits) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    let (mut allows, mut bases) = (Vec::new(), Vec::new());
-    for attribute in input.attrs.iter().filter(|attribute| attribute.path().is_ident("failure")) {
-        // Errors in other entries are reported when those entries are parsed.
-        let _ = attribute.parse_nested_meta(|meta| match meta.path.is_ident("allow") {
-            true => allowed(&meta).map(|names| allows.extend(names)),
-            false if meta.input.peek(syn::Token![=]) => meta.value()?.parse::<syn::Expr>().map(drop),
-            false => Ok(()),
-        });
-    }
-    errors.allow("failure", &allows);
-    let mut unanswered = None;
-    // Adds the match arms of one variant, or of the struct, to the lists above. Each list becomes one method.
-    let mut add_variant = |path: TokenStream, at: &dyn ToTokens, attributes: &[Attribute], fields: &Fields| {
-        let declared = declared(attributes, fields, at, errors);
-        if let Some(at) = declared.unanswered
-            && (unanswered.replace(unanswered_value(&path, fields)).is_some() || fields.len() > 1)
-        {
-            errors.push(syn::Error::new(at, messages::UNANSWERED_FORM));
-        }
-        // Only `unanswered` may lack a class. `Unknown` is the fallback because it claims nothing.
-        match declared.class.unwrap_or_else(|| Class::Fixed(format_ident!("Unknown"))) {
-            Class::Fixed(class) => {
-                classes.push(quote!(#path { .. } => #krate::contract::Class::#class,));
-                bases.push(basis(&krate, &path, &class, attributes, fields));
-                if input.generics.params.is_empty() {
-                    let marked = fields.iter().find(|field| is_marked(field, "from") || is_marked(field, "source"));
-                    let wrapped = marked.map(|field| unboxed(&field.ty).unwrap_or_else(|| field.ty.clone()));
-                    if let Some(ty) = wrapped.filter(|_| !declared.allows_its_class) {
-                        errors.warn_if(class.span(), &is(&krate, &ty, &quote!(FAILURE)), messages::OVERRIDDEN_CLASS);
-                    }
-                }
-            }
-            Class::Inner(member) => {
-                let boxed = field(fields, &member).and_then(|field| unboxed(&field.ty)).map(|_| quote!(&**));
-                let inner = |method: TokenStream| quote!(#path { #member: inner, .. } => #krate::Failure::#method(#boxed inner),);
-                classes.push(inner(quote!(class)));
-                bases.push(quote!(#path { #member: inner, .. } => #krate::Failure::__basis(#boxed inner).inherited(),));
-                if declared.code.is_none() {
-                    codes.push(inner(quote!(code)));
-                }
-                if declared.reference.is_none() {
-                    references.push(inner(quote!(reference)));
-                }
-                if declared.retry_after.is_none() {
-                    waits.push(inner(quote!(retry_after)));
-                }
-            }
-        }
-        if let Some(code) = declared.code {
-            codes.push(quote!(#path { .. } => ::core::option::Option::Some(#code),));
-        }
-        if let Some(member) = declared.reference {
-            let value = match is_option(fields, &member) {
-                true => quote!(reference.as_ref().map(::std::string::ToString::to_string)),
-                false => quote!(::core::option::Option::Some(::std::string::ToString::to_string(reference))),
-            };
-            references.push(quote!(#path { #member: reference, .. } => #value,));
-        }
-        if let Some(member) = declared.retry_after {
-            // `Into` accepts both a `Duration` and an `Option<Duration>`.
-            waits.push(quote!(#path { #member: wait, .. } => ::core::convert::Into::into(*wait),));
-        }
+    let mut derive = Derive {
+        krate: krate(library, "failure", &input.attrs),
+        is_generic: !input.generics.params.is_empty(),
+        ..Derive::default()
     };
+    errors.allow("failure", &allowed_lints(&input.attrs));
     match &input.data {
         Data::Enum(data) => {
             // A class on the enum applies to the variants that have none.
@@ -110,51 +50,192 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
                 let ident = &variant.ident;
                 let inherited = if variant.attrs.iter().any(classifies) { &[] } else { defaults.as_slice() };
                 let attributes = [variant.attrs.as_slice(), inherited].concat();
-                add_variant(quote!(Self::#ident), ident, &attributes, &variant.fields);
+                let path = quote!(Self::#ident);
+                derive.add(&Variant { path, name: ident, attributes: &attributes, fields: &variant.fields }, errors);
             }
         }
-        Data::Struct(data) => add_variant(quote!(Self), name, &input.attrs, &data.fields),
+        Data::Struct(data) => {
+            derive.add(&Variant { path: quote!(Self), name, attributes: &input.attrs, fields: &data.fields }, errors);
+        }
         Data::Union(_) => {
             errors.at(name, messages::FAILURE_UNION);
             return quote!();
         }
     }
-    // Build the methods from the arms.
-    let class = match classes.is_empty() {
-        true => quote!(match *self {}),
-        false => quote!(match self { #(#classes)* }),
-    };
-    let optional_method = |name: TokenStream, value: TokenStream, arms: &[TokenStream]| {
-        (!arms.is_empty()).then(|| {
-            quote! {
-                #[allow(unreachable_patterns)]
-                fn #name(&self) -> ::core::option::Option<#value> {
-                    match self { #(#arms)* _ => ::core::option::Option::None }
+    derive.implementation(input)
+}
+
+/// Returns the lint names in `#[failure(allow(..))]`.
+fn allowed_lints(attributes: &[Attribute]) -> Vec<Ident> {
+    let mut lints = Vec::new();
+    for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("failure")) {
+        // Errors in other entries are reported when those entries are parsed.
+        let _ = attribute.parse_nested_meta(|meta| {
+            if meta.path.is_ident("allow") {
+                lints.extend(allowed(&meta)?);
+            } else if meta.input.peek(syn::Token![=]) {
+                meta.value()?.parse::<syn::Expr>()?;
+            }
+            Ok(())
+        });
+    }
+    lints
+}
+
+/// One variant of the enum, or the whole struct.
+struct Variant<'a> {
+    /// `Self::Name`, or `Self` for a struct.
+    path: TokenStream,
+    name: &'a Ident,
+    attributes: &'a [Attribute],
+    fields: &'a Fields,
+}
+
+/// Collects the generated code, variant by variant. Each list of match arms becomes one method of `Failure`.
+#[derive(Default)]
+struct Derive {
+    krate: TokenStream,
+    is_generic: bool,
+    class_arms: Vec<TokenStream>,
+    basis_arms: Vec<TokenStream>,
+    code_arms: Vec<TokenStream>,
+    reference_arms: Vec<TokenStream>,
+    retry_after_arms: Vec<TokenStream>,
+    /// The expression that builds the variant that is marked `unanswered`.
+    unanswered: Option<TokenStream>,
+}
+
+impl Derive {
+    /// Adds the match arms of one variant, and reports the mistakes in its settings.
+    fn add(&mut self, variant: &Variant<'_>, errors: &mut Errors) {
+        let mut declared = declared(variant.attributes, variant.fields, variant.name, errors);
+        if let Some(at) = declared.unanswered {
+            let earlier = self.unanswered.replace(unanswered_value(&variant.path, variant.fields));
+            if earlier.is_some() || variant.fields.len() > 1 {
+                errors.push(syn::Error::new(at, messages::UNANSWERED_FORM));
+            }
+        }
+        // Only `unanswered` may lack a class. `Unknown` is the fallback because it claims nothing.
+        match declared.class.take().unwrap_or_else(|| Class::Fixed(format_ident!("Unknown"))) {
+            Class::Fixed(class) => {
+                self.add_fixed_class(variant, &class);
+                if !self.is_generic && !declared.allows_its_class {
+                    self.warn_of_overridden_class(variant, &class, errors);
                 }
             }
-        })
-    };
-    let code = optional_method(quote!(code), quote!(&str), &codes);
-    let reference = optional_method(quote!(reference), quote!(::std::string::String), &references);
-    let retry_after = optional_method(quote!(retry_after), quote!(::core::time::Duration), &waits);
-    let basis = (!bases.is_empty()).then(|| {
-        quote! {
-            fn __basis(&self) -> #krate::__private::Basis {
-                match self { #(#bases)* }
-            }
+            Class::Inner(member) => self.delegate_to_inner(variant, &member, &declared),
         }
-    });
-    let conversion = unanswered.map(|unanswered| conversion(input, &krate, &unanswered));
-    quote! {
-        #conversion
-        impl #generics #krate::Failure for #name #types #clause {
-            fn class(&self) -> #krate::contract::Class { #class }
-            #code
-            #reference
-            #retry_after
-            #basis
+        self.add_declared_details(variant, &declared);
+    }
+
+    fn add_fixed_class(&mut self, variant: &Variant<'_>, class: &Ident) {
+        let krate = &self.krate;
+        let path = &variant.path;
+        self.class_arms.push(quote!(#path { .. } => #krate::contract::Class::#class,));
+        self.basis_arms.push(basis(krate, path, class, variant.attributes, variant.fields));
+    }
+
+    /// Warns if the variant wraps an error that is a `Failure` too, whose own class the fixed class would override.
+    fn warn_of_overridden_class(&self, variant: &Variant<'_>, class: &Ident, errors: &mut Errors) {
+        let marked = variant.fields.iter().find(|field| is_marked(field, "from") || is_marked(field, "source"));
+        let Some(marked) = marked else { return };
+        let wrapped = unboxed(&marked.ty).unwrap_or_else(|| marked.ty.clone());
+        errors.warn_if(class.span(), &is(&self.krate, &wrapped, &quote!(FAILURE)), messages::OVERRIDDEN_CLASS);
+    }
+
+    /// Adds the arms that ask the error in `member`, for the class and for each detail that the variant leaves open.
+    fn delegate_to_inner(&mut self, variant: &Variant<'_>, member: &Member, declared: &Declared) {
+        let krate = &self.krate;
+        let path = &variant.path;
+        let unbox = unboxing(variant.fields, member);
+        let arm = |method: TokenStream| quote!(#path { #member: inner, .. } => #krate::Failure::#method(#unbox inner),);
+        self.class_arms.push(arm(quote!(class)));
+        self.basis_arms
+            .push(quote!(#path { #member: inner, .. } => #krate::Failure::__basis(#unbox inner).inherited(),));
+        if declared.code.is_none() {
+            self.code_arms.push(arm(quote!(code)));
+        }
+        if declared.reference.is_none() {
+            self.reference_arms.push(arm(quote!(reference)));
+        }
+        if declared.retry_after.is_none() {
+            self.retry_after_arms.push(arm(quote!(retry_after)));
         }
     }
+
+    /// Adds the arms for the variant's own `code`, `reference` and `retry_after`.
+    fn add_declared_details(&mut self, variant: &Variant<'_>, declared: &Declared) {
+        let path = &variant.path;
+        if let Some(code) = &declared.code {
+            self.code_arms.push(quote!(#path { .. } => ::core::option::Option::Some(#code),));
+        }
+        if let Some(member) = &declared.reference {
+            let value = match is_option(variant.fields, member) {
+                true => quote!(reference.as_ref().map(::std::string::ToString::to_string)),
+                false => quote!(::core::option::Option::Some(::std::string::ToString::to_string(reference))),
+            };
+            self.reference_arms.push(quote!(#path { #member: reference, .. } => #value,));
+        }
+        if let Some(member) = &declared.retry_after {
+            // `Into` accepts both a `Duration` and an `Option<Duration>`.
+            self.retry_after_arms.push(quote!(#path { #member: wait, .. } => ::core::convert::Into::into(*wait),));
+        }
+    }
+
+    /// Generates the `Failure` impl, and the conversion from `StepError` if a variant is marked `unanswered`.
+    fn implementation(&self, input: &DeriveInput) -> TokenStream {
+        let Derive { krate, class_arms, .. } = self;
+        let name = &input.ident;
+        let (generics, types, clause) = input.generics.split_for_impl();
+        let class = match class_arms.is_empty() {
+            true => quote!(match *self {}),
+            false => quote!(match self { #(#class_arms)* }),
+        };
+        let code = optional_method(quote!(code), quote!(&str), &self.code_arms);
+        let reference = optional_method(quote!(reference), quote!(::std::string::String), &self.reference_arms);
+        let retry_after = optional_method(quote!(retry_after), quote!(::core::time::Duration), &self.retry_after_arms);
+        let basis = basis_method(krate, &self.basis_arms);
+        let conversion = self.unanswered.as_ref().map(|unanswered| conversion(input, krate, unanswered));
+        quote! {
+            #conversion
+            impl #generics #krate::Failure for #name #types #clause {
+                fn class(&self) -> #krate::contract::Class { #class }
+                #code
+                #reference
+                #retry_after
+                #basis
+            }
+        }
+    }
+}
+
+/// Generates a method that returns `Option<value>`. Without arms, the trait's default applies.
+fn optional_method(name: TokenStream, value: TokenStream, arms: &[TokenStream]) -> Option<TokenStream> {
+    if arms.is_empty() {
+        return None;
+    }
+    Some(quote! {
+        #[allow(unreachable_patterns)]
+        fn #name(&self) -> ::core::option::Option<#value> {
+            match self { #(#arms)* _ => ::core::option::Option::None }
+        }
+    })
+}
+
+fn basis_method(krate: &TokenStream, arms: &[TokenStream]) -> Option<TokenStream> {
+    if arms.is_empty() {
+        return None;
+    }
+    Some(quote! {
+        fn __basis(&self) -> #krate::__private::Basis {
+            match self { #(#arms)* }
+        }
+    })
+}
+
+/// Generates `&**`, which turns a `&Box<T>` into a `&T`, if the field is a `Box`.
+fn unboxing(fields: &Fields, member: &Member) -> Option<TokenStream> {
+    field(fields, member).and_then(|field| unboxed(&field.ty)).map(|_| quote!(&**))
 }
 
 /// Generates the arm of `Failure::__basis` for a variant that has its own class.
@@ -169,11 +250,11 @@ fn basis(
     let wraps_an_error = fields.iter().any(is_source) || attributes.iter().any(is_transparent);
     match inner(fields) {
         Some(member) if wraps_an_error => {
-            let boxed = field(fields, &member).and_then(|field| unboxed(&field.ty)).map(|_| quote!(&**));
+            let unbox = unboxing(fields, &member);
             quote!(#path { #member: inner, .. } => {
                 #[allow(unused_imports)]
                 use #krate::__private::generated::Foreign as _;
-                #krate::__private::generated::Wrapped(#boxed inner).basis()
+                #krate::__private::generated::Wrapped(#unbox inner).basis()
             })
         }
         _ if class == "Refused" => quote!(#path { .. } => #krate::__private::Basis::Answer,),
@@ -189,20 +270,22 @@ fn is_transparent(attribute: &Attribute) -> bool {
 fn unanswered_value(variant: &TokenStream, fields: &Fields) -> TokenStream {
     let unanswered = quote!(__unanswered);
     let value = |Field { ty, .. }: &Field| match type_ident(ty) {
-        // This has been reported.
+        // A variant with several fields has already been reported.
         _ if fields.len() > 1 => quote!(::core::option::Option::None.unwrap()),
         Some(name) if name == "Unanswered" => unanswered.clone(),
         _ => {
             quote_spanned!(ty.span()=> <#ty as ::core::convert::From<::std::string::String>>::from(#unanswered.message))
         }
     };
-    let (members, values) = (members(fields), fields.iter().map(value));
+    let members = members(fields);
+    let values = fields.iter().map(value);
     quote!(#variant { #(#members: #values),* })
 }
 
 /// Generates `From<StepError<Self>>`.
 fn conversion(input: &DeriveInput, krate: &TokenStream, unanswered: &TokenStream) -> TokenStream {
-    let (name, (generics, types, clause)) = (&input.ident, input.generics.split_for_impl());
+    let name = &input.ident;
+    let (generics, types, clause) = input.generics.split_for_impl();
     quote! {
         #[automatically_derived]
         #[allow(clippy::useless_conversion, clippy::init_numbered_fields)]
@@ -223,13 +306,15 @@ fn is_number(ty: &Type) -> bool {
     name.strip_prefix(['u', 'i', 'f']).is_some_and(|bits| bits == "size" || bits.parse::<u8>().is_ok())
 }
 
+/// Parses the `#[failure(..)]` attributes of a variant or struct. A missing class is reported at `at`.
 fn declared(attributes: &[Attribute], fields: &Fields, at: &dyn ToTokens, errors: &mut Errors) -> Declared {
     let mut declared = Declared::default();
     let mut failed = false;
     for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("failure")) {
         let parsed = attribute.parse_nested_meta(|meta| {
             let class = ["transient", "refused", "unknown"].into_iter().find(|class| meta.path.is_ident(class));
-            if declared.class.is_some() && (class.is_some() || meta.path.is_ident("inner")) {
+            let is_a_class = class.is_some() || meta.path.is_ident("inner");
+            if is_a_class && declared.class.is_some() {
                 return Err(meta.error(messages::TWO_CLASSES));
             }
             if let Some(class) = class {
@@ -266,7 +351,8 @@ fn declared(attributes: &[Attribute], fields: &Fields, at: &dyn ToTokens, errors
             errors.push(error);
         }
     }
-    if declared.class.is_none() && declared.unanswered.is_none() && !failed {
+    let is_unclassified = declared.class.is_none() && declared.unanswered.is_none();
+    if is_unclassified && !failed {
         errors.at(at, messages::unclassified(&at.to_token_stream()));
     }
     if let (Some(Class::Fixed(class)), Some(member)) = (&declared.class, &declared.retry_after)
@@ -290,7 +376,7 @@ fn classifies(attribute: &Attribute) -> bool {
 
 /// Returns the field that holds a variant's inner error: the one marked as the source, or else the only one.
 fn inner(fields: &Fields) -> Option<Member> {
-    let index = fields.iter().position(is_source).or((fields.len() == 1).then_some(0))?;
+    let index = if fields.len() == 1 { 0 } else { fields.iter().position(is_source)? };
     members(fields).nth(index)
 }
 
