@@ -22,7 +22,10 @@ const FALLBACKS: usize = 8;
 ///
 /// The order rules are checked only if the macro found no error, so that one mistake is reported once.
 pub(super) fn expand(saga: &SagaModel, errors: &Errors) -> Option<TokenStream> {
-    let (output, error) = saga.result.as_ref().filter(|_| saga.callable)?;
+    if !saga.callable {
+        return None;
+    }
+    let (output, error) = saga.result.as_ref()?;
     let forms = inputs::forms(&saga.krate, &saga.inputs);
     let implementation = implementation(saga, &forms, output, error, errors);
     Some(
@@ -32,9 +35,11 @@ pub(super) fn expand(saga: &SagaModel, errors: &Errors) -> Option<TokenStream> {
     )
 }
 
+/// Generates the function that users call to get a `Start`.
 fn caller(saga: &SagaModel, forms: &TokenStream, shown: &[syn::Attribute]) -> TokenStream {
-    let (krate, item) = (&saga.krate, &saga.item);
-    let (name, visibility) = (&item.signature.ident, &item.visibility);
+    let SagaModel { krate, item, .. } = saga;
+    let name = &item.signature.ident;
+    let visibility = &item.visibility;
     let everywhere = &item.attributes.everywhere;
     let (names, types) = inputs::parameters(&saga.inputs);
     let allow_many_arguments = inputs::allow_many_arguments(&saga.inputs);
@@ -48,49 +53,32 @@ fn caller(saga: &SagaModel, forms: &TokenStream, shown: &[syn::Attribute]) -> To
     }
 }
 
+/// Generates the trait impls of the marker type and the assertions, in a block that has the aliases in scope.
 fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &Type, errors: &Errors) -> TokenStream {
     let sound = errors.is_empty() && saga.body.is_some();
-    let (krate, item, graph) = (&saga.krate, &saga.item, &saga.graph);
+    let SagaModel { krate, item, graph, .. } = saga;
     let name = &item.signature.ident;
     let everywhere = &item.attributes.everywhere;
     let fallback = fallback(saga);
+
     // The items of `impl SagaType`.
-    let (hooks, labels) = (hooks::constants(saga), hooks::label_functions(saga));
-    let parts = (!graph.parts().is_empty()).then(|| {
-        let signals = signals_of_parts(krate, graph);
-        quote! {
-            const HAS_PARTS: bool = true;
-            fn signals_of_parts() -> ::std::vec::Vec<#krate::__private::SignalShape> { [#(#signals),*].concat() }
-        }
-    });
+    let waits = waits(krate, graph, "RECORDED");
+    let shapes = signals_constant(krate, graph);
+    let parts = part_items(krate, graph);
+    let hooks = hooks::constants(saga);
+    let versions = continues::items(saga, output);
+    let since = notes::since(saga);
     let steps = steps(&outline::steps(graph));
     let outline = outline::encode(saga, graph);
     let declared = text::code(&saga.settings, &declared(saga, &steps));
-    let (waits, shapes) = (waits(krate, graph, "RECORDED"), shapes(graph));
-    let shapes = (!shapes.is_empty())
-        .then(|| quote!(const SIGNALS: &'static [#krate::__private::SignalShape] = &[#(#shapes),*];));
-    // Use the span of the saga's name, so that a body that is not `Send` is reported there.
-    let span = Span::call_site().located_at(name.span());
-    let (begun, begin) = (spanned(krate, span), inputs::numbered("begin", &saga.inputs, span));
-    // An endless saga calls its own name in `continue_as_new(..)` to get a `Start`, so the nested function must not
-    // shadow it.
-    let inner = if graph.is_endless() { Ident::new("__turn", name.span()) } else { name.clone() };
-    let function = item.named(&inner);
+    let function = item.named(&nested_name(saga));
     let function = if sound { super::conversions::explicit(saga, function) } else { function };
-    // That call must not warn if the saga is deprecated.
-    let is_deprecated = item.attributes.shown.iter().any(|attribute| attribute.path().is_ident("deprecated"));
-    let next_turn = (graph.is_endless() && is_deprecated)
-        .then(|| caller(saga, forms, &[syn::parse_quote!(#[allow(unreachable_pub)])]));
-    let begin = quote_spanned!(span=> #begun::__private::generated::#begin(__saga, __inputs, #inner, #forms));
-    // The assertions and warnings that rustc evaluates, and the constant `__ORDER` that they read.
-    let (checked, since) = (saga.checked(), notes::since(saga));
-    let warnings = sound.then(|| errors.flow_warnings()).filter(|warnings| !warnings.is_empty());
-    let is_always_walked = is_always_walked(saga) || warnings.is_some_and(|it| crate::syntax::mentions(it, "__ORDER"));
-    let assertions = if sound { assertions(saga, checked, "at") } else { Vec::new() };
-    let of = if is_always_walked { "read::<__Reading>".to_owned() } else { format!("of::<{name}, {steps}>") };
-    let order = if assertions.is_empty() && warnings.is_none() { String::new() } else { order(saga, &of) };
-    let reading = (is_always_walked && !order.is_empty())
-        .then(|| reading(saga, checked, "__Reading", "PRECISE", &quote!(<#name as #krate::SagaType>::STEPS)));
+    let next_turn = undeprecated_caller(saga, forms);
+    let begin = begin(saga, forms);
+
+    // The items that follow it.
+    let OrderChecks { order, reading, assertions, warnings } =
+        if sound { order_checks(saga, &steps, errors) } else { OrderChecks::default() };
     let remainder = text::code(
         &saga.settings,
         &[registration(graph, false), site(name), placeholder_macros(graph), order].concat(),
@@ -103,9 +91,10 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     };
     let shows =
         graph.state.as_ref().map(|state| &state.args).map(|state| quote!(impl #krate::Shows<#state> for #name {}));
-    let imports = imports(saga);
+    let labels = hooks::label_functions(saga);
     let children = text::code(&saga.settings, &super::children::implementation(name, graph));
-    let (versions, continues) = (continues::items(saga, output), continues::assertion(saga, output, sound));
+    let imports = imports(saga);
+    let continues = continues::assertion(saga, output, sound);
     quote! {
         #(#everywhere)*
         const _: () = { #fallback {
@@ -137,6 +126,88 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
             #continues
         } };
     }
+}
+
+/// Generates `SagaType::SIGNALS`, if the body waits for a signal.
+fn signals_constant(krate: &Path, graph: &Graph) -> Option<TokenStream> {
+    let shapes = shapes(graph);
+    if shapes.is_empty() {
+        return None;
+    }
+    Some(quote!(const SIGNALS: &'static [#krate::__private::SignalShape] = &[#(#shapes),*];))
+}
+
+/// Generates the items of `SagaType` that only a saga with parts has.
+fn part_items(krate: &Path, graph: &Graph) -> Option<TokenStream> {
+    if graph.parts().is_empty() {
+        return None;
+    }
+    let signals = signals_of_parts(krate, graph);
+    Some(quote! {
+        const HAS_PARTS: bool = true;
+        fn signals_of_parts() -> ::std::vec::Vec<#krate::__private::SignalShape> { [#(#signals),*].concat() }
+    })
+}
+
+/// Returns the name of the user's function inside `SagaType::body`.
+///
+/// An endless saga calls its own name in `continue_as_new(..)` to get a `Start`, so the nested function must not
+/// shadow it.
+fn nested_name(saga: &SagaModel) -> Ident {
+    let name = &saga.item.signature.ident;
+    if saga.graph.is_endless() { Ident::new("__turn", name.span()) } else { name.clone() }
+}
+
+/// Generates a copy of [`caller`] without `#[deprecated]`, for an endless saga that is deprecated. The saga's call of
+/// its own name in `continue_as_new(..)` resolves to this copy, and so does not warn.
+fn undeprecated_caller(saga: &SagaModel, forms: &TokenStream) -> Option<TokenStream> {
+    let is_deprecated = saga.item.attributes.shown.iter().any(|attribute| attribute.path().is_ident("deprecated"));
+    if !saga.graph.is_endless() || !is_deprecated {
+        return None;
+    }
+    Some(caller(saga, forms, &[syn::parse_quote!(#[allow(unreachable_pub)])]))
+}
+
+/// Generates the last expression of `SagaType::body`, which passes the user's function to the library.
+fn begin(saga: &SagaModel, forms: &TokenStream) -> TokenStream {
+    // Use the span of the saga's name, so that a body that is not `Send` is reported there.
+    let span = Span::call_site().located_at(saga.item.signature.ident.span());
+    let krate = spanned(&saga.krate, span);
+    let begin = inputs::numbered("begin", &saga.inputs, span);
+    let function = nested_name(saga);
+    quote_spanned!(span=> #krate::__private::generated::#begin(__saga, __inputs, #function, #forms))
+}
+
+/// The assertions and warnings that rustc evaluates, and the items that they read.
+#[derive(Default)]
+struct OrderChecks<'a> {
+    /// The source of the constant `__ORDER`. Empty if there is nothing to check.
+    order: String,
+    /// The type `__Reading`, if `__ORDER` is built from it.
+    reading: Option<TokenStream>,
+    assertions: Vec<TokenStream>,
+    warnings: Option<&'a TokenStream>,
+}
+
+/// Generates the checks of a sound saga. `steps` is the source of its tuple of steps.
+fn order_checks<'a>(saga: &SagaModel, steps: &str, errors: &'a Errors) -> OrderChecks<'a> {
+    let krate = &saga.krate;
+    let name = &saga.item.signature.ident;
+    let checked = saga.checked();
+    let warnings = errors.flow_warnings();
+    let assertions = assertions(saga, checked, "at");
+    if assertions.is_empty() && warnings.is_empty() {
+        return OrderChecks::default();
+    }
+    let mut checks = OrderChecks { assertions, warnings: Some(warnings), ..OrderChecks::default() };
+    if is_always_walked(saga) || crate::syntax::mentions(warnings, "__ORDER") {
+        checks.order = order(saga, "read::<__Reading>");
+        let steps = quote!(<#name as #krate::SagaType>::STEPS);
+        checks.reading = Some(reading(saga, checked, "__Reading", "PRECISE", &steps));
+    } else {
+        checks.order = order(saga, &format!("of::<{name}, {steps}>"));
+    }
+    checks
 }
 
 /// Returns whether the body uses a feature that the fast paths of `Order::of` do not support.
@@ -237,11 +308,12 @@ fn assertion_name(saga: &SagaModel) -> Ident {
 /// Generates a type called `name` that holds `graph`. A body has a recorded and a precise graph (see `model/walk`).
 /// `of_parts` is `RECORDED` or `PRECISE`, and selects which graph of each part is inlined.
 pub(super) fn reading(saga: &SagaModel, graph: &Graph, name: &str, of_parts: &str, steps: &TokenStream) -> TokenStream {
-    let (krate, name) = (&saga.krate, format_ident!("{name}"));
+    let krate = &saga.krate;
+    let name = format_ident!("{name}");
     let outline = outline::encode(saga, graph);
     let machine = text::code(&saga.settings, &machine(graph));
     let waits = waits(krate, graph, of_parts);
-    let notes = (of_parts == "PRECISE").then(|| notes::constants(saga, graph));
+    let notes = if of_parts == "PRECISE" { notes::constants(saga, graph) } else { TokenStream::new() };
     quote! {
         #[allow(unreachable_pub, missing_docs, missing_debug_implementations)]
         pub struct #name;
@@ -268,18 +340,22 @@ fn machine(graph: &Graph) -> String {
 /// can then report "not a step" with its own message.
 pub(super) fn imports(saga: &SagaModel) -> Option<TokenStream> {
     let graph = &saga.graph;
-    let named = |(index, (path, import)): (usize, (&Path, Path))| {
+    let import_paths = source::import_paths(&saga.item, &graph.paths);
+    if graph.paths.is_empty() {
+        return None;
+    }
+    let mut types = Vec::new();
+    let mut imported = Vec::new();
+    for (index, (path, import)) in graph.paths.iter().zip(import_paths).enumerate() {
         let alias = alias(index, path.span());
         // Use a type alias for `uuid`. An import could also resolve to the `uuid` crate, and so would be ambiguous.
-        let is_type = path.is_ident("uuid");
-        (
-            is_type.then(|| quote!(#[allow(non_camel_case_types)] type #alias = #path;)),
-            (!is_type).then(|| quote!(#import as #alias,)),
-        )
-    };
-    let paths = graph.paths.iter().zip(source::import_paths(&saga.item, &graph.paths));
-    let (types, imported): (Vec<_>, Vec<_>) = paths.enumerate().map(named).unzip();
-    (!graph.paths.is_empty()).then(|| quote!(#(#types)* #[allow(unused_imports)] use {#(#imported)*};))
+        if path.is_ident("uuid") {
+            types.push(quote!(#[allow(non_camel_case_types)] type #alias = #path;));
+        } else {
+            imported.push(quote!(#import as #alias,));
+        }
+    }
+    Some(quote!(#(#types)* #[allow(unused_imports)] use {#(#imported)*};))
 }
 
 /// Defines an empty macro for each awaited name, so that importing an unresolved name is not an error.
@@ -304,19 +380,24 @@ pub(super) fn steps(steps: &[usize]) -> String {
 /// time limits may differ.
 fn waits(krate: &Path, graph: &Graph, of_parts: &str) -> Option<TokenStream> {
     let places = graph.sites().filter(|(_, site)| !site.is_step()).map(|(_, site)| {
-        let (alias, generics) = (graph.alias(site.path), &site.generics);
-        let endless = (!site.bounded).then(|| quote!(.endless()));
+        let alias = graph.alias(site.path);
+        let generics = &site.generics;
         if site.is_part {
             let reading = format_ident!("{of_parts}");
             quote!(<#alias as #krate::__private::Part>::#reading)
         } else if let Some(saga) = site.child.map(|child| graph.alias(child)) {
             quote!(<#alias<#saga>>::NODE)
+        } else if site.bounded {
+            quote!(<#alias #generics>::NODE)
         } else {
-            quote!(<#alias #generics>::NODE #endless)
+            quote!(<#alias #generics>::NODE.endless())
         }
     });
     let places: Vec<TokenStream> = places.collect();
-    (!places.is_empty()).then(|| quote!(const WAITS: &'static [#krate::definition::NodeKind] = &[#(#places),*];))
+    if places.is_empty() {
+        return None;
+    }
+    Some(quote!(const WAITS: &'static [#krate::definition::NodeKind] = &[#(#places),*];))
 }
 
 /// Returns the node and the call of the first wait for each signal type.
@@ -333,7 +414,8 @@ fn signals(graph: &Graph) -> Vec<(usize, &Site)> {
 /// Generates the shape of each signal, for programs that send signals.
 pub(super) fn shapes(graph: &Graph) -> Vec<TokenStream> {
     let shape = |(_, site): (usize, &Site)| {
-        let (alias, generics) = (graph.alias(site.path), &site.generics);
+        let alias = graph.alias(site.path);
+        let generics = &site.generics;
         quote!(<#alias #generics>::SHAPE)
     };
     signals(graph).into_iter().map(shape).collect()
@@ -348,6 +430,18 @@ fn awaits(krate: &Path, name: &Ident, graph: &Graph) -> TokenStream {
 /// Generates an assertion for each node that can violate a rule. Each has the span of the user's tokens, so that rustc
 /// reports it separately.
 pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<TokenStream> {
+    let name = assertion_name(saga);
+    let checks = node_checks(saga, graph, method)
+        .into_iter()
+        .chain(distinct_signal_names(graph))
+        .chain(label_checks(saga))
+        .chain(kept_names(saga))
+        .chain(untyped_states(saga, graph));
+    checks.map(|check| quote!({ const #name: () = #check; })).collect()
+}
+
+/// Generates the calls of `method` on `__ORDER` that check the nodes, as one expression for each constant.
+fn node_checks(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<TokenStream> {
     let places = graph.nodes.iter().enumerate();
     let checked_nodes = places.filter(|(_, node)| {
         !node.at.is_empty() && !matches!(node.kind, Kind::Return(Returned::Ok) | Kind::Block | Kind::Branch(_))
@@ -366,11 +460,16 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
             None => constants.push((place, vec![check])),
         }
     }
-    let node_assertions = constants.into_iter().map(|(_, checks)| match &checks[..] {
+    let expressions = constants.into_iter().map(|(_, checks)| match &checks[..] {
         [check] => check.clone(),
         _ => quote!({ #(#checks;)* }),
     });
-    let labels = saga.settings.labels("labels").into_iter().flatten().map(|label| {
+    expressions.collect()
+}
+
+/// Generates a check for each label, which receives the names that the label's value mentions.
+fn label_checks(saga: &SagaModel) -> impl Iterator<Item = TokenStream> {
+    saga.settings.labels("labels").into_iter().flatten().map(|label| {
         let value = label.value.to_token_stream();
         let names = words(value.clone());
         let inputs = saga
@@ -380,23 +479,16 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
         let names = names.iter().map(|name| name.strip_prefix("r#").unwrap_or(name));
         let names = names.chain(inputs.map(|input| input.journal_name.as_str()));
         check(&value, "label_of", quote!(&[#(#names),*]))
-    });
-    let (name, checks) = (
-        assertion_name(saga),
-        node_assertions
-            .chain(distinct_signal_names(graph))
-            .chain(labels)
-            .chain(kept_names(saga))
-            .chain(untyped_states(saga, graph)),
-    );
-    checks.map(|check| quote!({ const #name: () = #check; })).collect()
+    })
 }
 
 /// Asserts that each `publish_state` without a type argument is the user's own step or part.
 fn untyped_states(saga: &SagaModel, graph: &Graph) -> impl Iterator<Item = TokenStream> {
     let calls = graph.sites().filter(|(_, site)| graph.is_call_of(site, "publish_state"));
     calls.filter(|(node, _)| !graph.nodes[*node].at.to_string().contains('<')).map(|(node, site)| {
-        let (krate, alias, message) = (&saga.krate, graph.alias(site.path), crate::messages::STATE_WITHOUT_TYPE);
+        let krate = &saga.krate;
+        let alias = graph.alias(site.path);
+        let message = crate::messages::STATE_WITHOUT_TYPE;
         let is_built_in =
             quote!(::core::matches!(<#alias as #krate::__private::Site>::NODE, #krate::definition::NodeKind::Value(_)));
         quote_spanned!(graph.nodes[node].at.span()=> ::core::assert!(!#is_built_in, "{}", #message))
@@ -411,7 +503,8 @@ fn kept_names(saga: &SagaModel) -> impl Iterator<Item = TokenStream> {
         [(&keep.step, !keep.conditions.is_empty())].into_iter().chain(conditions)
     });
     paths.map(|(path, needs_undo)| {
-        let (source, name) = (crate::messages::written(path), hooks::kept_name(saga, path));
+        let source = crate::messages::written(path);
+        let name = hooks::kept_name(saga, path);
         check(&path.to_token_stream(), "kept", quote!(#name, #source, #needs_undo))
     })
 }
@@ -421,7 +514,8 @@ fn kept_names(saga: &SagaModel) -> impl Iterator<Item = TokenStream> {
 fn distinct_signal_names(graph: &Graph) -> Vec<TokenStream> {
     let nodes: Vec<usize> = signals(graph).into_iter().map(|(node, _)| node).collect();
     let is_distinct = |position: usize| {
-        let (node, earlier) = (nodes[position], &nodes[..position]);
+        let node = nodes[position];
+        let earlier = &nodes[..position];
         check(&graph.nodes[node].at, "signal_apart_from", quote!(#node, &[#(#earlier),*]))
     };
     (1..nodes.len()).map(is_distinct).collect()
