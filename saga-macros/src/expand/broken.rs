@@ -12,12 +12,14 @@ use syn::FnArg;
 
 /// Expands an invalid step. One of its errors is emitted inside `Output`, which makes `Output` a `{type error}`.
 pub(super) fn step(step: &StepModel, errors: &mut Errors) -> TokenStream {
-    let (krate, item) = (&step.krate, &step.item);
+    let krate = &step.krate;
+    let item = &step.item;
     if let Some(FnArg::Receiver(_)) = item.signature.inputs.first() {
         let visibility = &item.visibility;
         return quote!(#visibility #item);
     }
-    let (marker, error) = (super::text::marker(item), errors.take().unwrap_or_default());
+    let marker = super::text::marker(item);
+    let error = errors.take().unwrap_or_default();
     let name = &item.signature.ident;
     let everywhere = &item.attributes.everywhere;
     let contract = super::step::contract(step);
@@ -46,12 +48,14 @@ pub(super) fn step(step: &StepModel, errors: &mut Errors) -> TokenStream {
 
 /// Expands an invalid saga in the same way.
 pub(super) fn saga(saga: &SagaModel, errors: &mut Errors) -> TokenStream {
-    let (krate, item) = (&saga.krate, &saga.item);
+    let krate = &saga.krate;
+    let item = &saga.item;
     if let Some(FnArg::Receiver(_)) = item.signature.inputs.first() {
         let visibility = &item.visibility;
         return quote!(#visibility #item);
     }
-    let (marker, error) = (super::text::marker(item), errors.take().unwrap_or_default());
+    let marker = super::text::marker(item);
+    let error = errors.take().unwrap_or_default();
     let name = &item.signature.ident;
     let everywhere = &item.attributes.everywhere;
     let error_type = quote!(<#name as #krate::SagaType>::Output);
@@ -88,7 +92,9 @@ pub(super) fn saga(saga: &SagaModel, errors: &mut Errors) -> TokenStream {
 /// Generates the item that users call. It is a constant of type `{type error}`, because calls of a function would also
 /// get errors for mismatched arguments.
 fn callee(item: &FunctionItem, error_type: &TokenStream) -> TokenStream {
-    let (visibility, name, everywhere) = (&item.visibility, &item.signature.ident, &item.attributes.everywhere);
+    let visibility = &item.visibility;
+    let name = &item.signature.ident;
+    let everywhere = &item.attributes.everywhere;
     quote! {
         #(#everywhere)*
         #[allow(non_upper_case_globals, missing_docs, dead_code, unreachable_pub)]

@@ -16,7 +16,8 @@ use syn::{Path, Type};
 pub(super) fn items(saga: &SagaModel, output: &Type) -> TokenStream {
     let inputs: String =
         saga.inputs.iter().map(|input| format!("\n{}: {}", input.journal_name, type_name(&input.ty))).collect();
-    let (krate, signature) = (&saga.krate, format!("{inputs}\n-> {}\n", type_name(output)));
+    let krate = &saga.krate;
+    let signature = format!("{inputs}\n-> {}\n", type_name(output));
     let continued = saga.settings.path("continues").map(|_| {
         quote! {
             fn earlier_versions() -> #krate::__private::generated::Versions {
@@ -31,7 +32,8 @@ pub(super) fn items(saga: &SagaModel, output: &Type) -> TokenStream {
 ///
 /// The user's path occurs only once and the assertion stops at its first failure, so one mistake causes one error.
 pub(super) fn assertion(saga: &SagaModel, output: &Type, sound: bool) -> Option<TokenStream> {
-    let (old, new) = (saga.settings.path("continues")?, &saga.item.signature.ident);
+    let old = saga.settings.path("continues")?;
+    let new = &saga.item.signature.ident;
     // A signature has one line per input and one for the output, so a text search compares each of them.
     let has = |at: Span, part: String, message: &str| {
         let krate = krate_span(&saga.krate, at);
@@ -46,7 +48,8 @@ pub(super) fn assertion(saga: &SagaModel, output: &Type, sound: bool) -> Option<
     });
     let output = has(output.span(), format!("\n-> {}\n", type_name(output)), messages::OUTPUT_CHANGED);
     let at = old.segments.last()?.ident.span();
-    let (krate, mut new) = (krate_span(&saga.krate, at), new.clone());
+    let krate = krate_span(&saga.krate, at);
+    let mut new = new.clone();
     new.set_span(new.span().located_at(at));
     let graphs = quote_spanned!(at=> <#new as #krate::SagaType>::DEFINITION.continues(__EARLIER.0););
     let mut name = new.clone();

@@ -44,7 +44,8 @@ pub(crate) fn document_step(step: &mut StepModel) {
 }
 
 pub(crate) fn document_saga(saga: &mut SagaModel) {
-    let (settings, graph) = (&saga.settings, &saga.graph);
+    let settings = &saga.settings;
+    let graph = &saga.graph;
     let mut table = Table::named(&saga.item, settings, &saga.inputs);
     if saga.is_part {
         table.row("use", &format!("list it in the caller's `parts({})`", saga.item.signature.ident));

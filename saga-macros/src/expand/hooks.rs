@@ -23,7 +23,8 @@ pub(super) fn constants(saga: &SagaModel) -> TokenStream {
 }
 
 fn reveal(saga: &SagaModel) -> Option<TokenStream> {
-    let (krate, names) = (&saga.krate, saga.settings.names("reveal")?);
+    let krate = &saga.krate;
+    let names = saga.settings.names("reveal")?;
     let [result, answers, state] = REVEALABLE.map(|word| names.iter().any(|name| name == word));
     let parameters = saga.inputs.iter().filter(|input| names.contains(&input.name)).map(|input| &input.journal_name);
     Some(quote! {
@@ -35,7 +36,8 @@ fn reveal(saga: &SagaModel) -> Option<TokenStream> {
 }
 
 fn priority(saga: &SagaModel) -> Option<TokenStream> {
-    let (krate, word) = (&saga.krate, saga.settings.path("priority")?.get_ident()?.to_string());
+    let krate = &saga.krate;
+    let word = saga.settings.path("priority")?.get_ident()?.to_string();
     let variant = format_ident!("{}{}", word[..1].to_uppercase(), &word[1..]);
     let priority = quote!(::core::option::Option::Some(#krate::Priority::#variant));
     Some(quote!(const PRIORITY: ::core::option::Option<#krate::Priority> = #priority;))
@@ -45,7 +47,8 @@ fn keeps(saga: &SagaModel) -> Option<TokenStream> {
     let krate = &saga.krate;
     let name = |path: &Path| kept_name(saga, path);
     let items = saga.settings.keeps("keeps")?.iter().flat_map(|keep| {
-        let (step, always) = (name(&keep.step), keep.conditions.is_empty().then_some(None));
+        let step = name(&keep.step);
+        let always = keep.conditions.is_empty().then_some(None);
         let conditions = keep.conditions.iter().map(move |condition| Some(name(condition))).chain(always).map(option);
         conditions.map(move |condition| quote!(#krate::__private::Keep { step: #step, condition: #condition }))
     });
@@ -54,14 +57,16 @@ fn keeps(saga: &SagaModel) -> Option<TokenStream> {
 
 /// Generates the journal's name for a path in `keeps(..)`.
 pub(super) fn kept_name(saga: &SagaModel, path: &Path) -> TokenStream {
-    let (krate, marker) = (&saga.krate, &saga.item.signature.ident);
+    let krate = &saga.krate;
+    let marker = &saga.item.signature.ident;
     if let Some((_, site)) = saga.graph.sites().find(|(_, site)| site.is_step() && saga.graph.paths[site.path] == *path)
     {
         let step = saga.graph.alias(site.path);
         return quote!(#krate::definition::required(<#step as #krate::__private::Site>::NODE).name);
     }
     let mut segments = path.segments.iter().rev().map(|segment| inputs::journal_name(&segment.ident));
-    let (function, module) = (segments.next(), segments.next().unwrap_or_default());
+    let function = segments.next();
+    let module = segments.next().unwrap_or_default();
     // A constant of its own has its own evaluation budget.
     quote!(const { <#marker as #krate::SagaType>::DEFINITION.kept_name(#module, #function) })
 }
@@ -73,7 +78,8 @@ fn key_name(key: &Key, inputs: &[Parameter]) -> String {
 
 fn exclusive(saga: &SagaModel) -> Option<TokenStream> {
     let (krate, key @ Key { value, .. }) = (&saga.krate, saga.settings.named("exclusive")?);
-    let (name, inputs) = (key_name(key, &saga.inputs), read_inputs(krate, &saga.inputs));
+    let name = key_name(key, &saga.inputs);
+    let inputs = read_inputs(krate, &saga.inputs);
     let compared = krate_span(krate, value.span());
     let value = quote_spanned!(value.span()=> #compared::__private::compared(&(#value)));
     Some(quote! {
@@ -90,11 +96,13 @@ pub(super) const SHARED_CONSTANTS: [(&str, &str); 2] = [("limit", "Limit"), ("br
 
 /// Generates `Step::EXTRAS`, which holds the properties that are not part of the contract.
 pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
-    let (krate, settings) = (&step.krate, &step.settings);
+    let krate = &step.krate;
+    let settings = &step.settings;
     let amount =
         settings.inside("amount").and_then(|amount| amount.expression("value").zip(amount.expression("currency")));
     let amount = amount.map(|(amount, currency)| {
-        let (inputs, at) = (read_inputs(krate, &step.inputs), krate_span(krate, amount.span()));
+        let inputs = read_inputs(krate, &step.inputs);
+        let at = krate_span(krate, amount.span());
         let amount = quote_spanned!(amount.span()=> #at::__private::WholeNumber::units(&(#amount)));
         let currency = quote_spanned!(currency.span()=> ::std::string::ToString::to_string(&(#currency)));
         quote!(|__inputs| { #inputs ::core::result::Result::Ok(#krate::Amount::new(#amount, #currency)) })
@@ -103,11 +111,14 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
     // Without the annotated constant, rustc's message for a wrong type would mention the generated `Some`.
     let [limit, breaker] = SHARED_CONSTANTS.map(|(property, kind)| {
         let path = settings.path(property)?;
-        let (krate, kind) = (krate_span(krate, path.span()), syn::Ident::new(kind, path.span()));
+        let krate = krate_span(krate, path.span());
+        let kind = syn::Ident::new(kind, path.span());
         Some(quote_spanned!(path.span()=> { const __VALUE: #krate::#kind = #path; __VALUE }))
     });
     if let Some(wrapped) = super::wrapper::wrapped(step) {
-        let (limit, key, link) = (option(limit), option(limit_key(step)), option(settings.text("link")));
+        let limit = option(limit);
+        let key = option(limit_key(step));
+        let link = option(settings.text("link"));
         let breaker = option(breaker);
         let extras =
             quote!(#krate::__private::generated::inherited_extras(#wrapped::EXTRAS, #limit, #key, #breaker, #link));
@@ -141,8 +152,9 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
 
 fn once(step: &StepModel) -> Option<TokenStream> {
     let (krate, key @ Key { value, settings, .. }) = (&step.krate, step.settings.named("once")?);
-    let (name, value, remembered) =
-        (key_name(key, &step.inputs), key_function(step, value), option(settings.code("ttl")));
+    let name = key_name(key, &step.inputs);
+    let value = key_function(step, value);
+    let remembered = option(settings.code("ttl"));
     let step = option(key.is_shorthand.then(|| quote!(<Self as #krate::Step>::CONTRACT.name)));
     Some(quote!(#krate::__private::Once { name: #name, value: #value, remembered: #remembered, short_form_of: #step }))
 }
@@ -156,16 +168,20 @@ fn key_function(step: &StepModel, value: &Expr) -> TokenStream {
     // The key of an earlier call must still be computable after the step's other inputs have changed.
     let source = value.to_token_stream().to_string();
     let used = step.inputs.iter().filter(|input| source.contains(&syn::ext::IdentExt::unraw(&input.name).to_string()));
-    let (inputs, at) = (read_inputs(&step.krate, used), krate_span(&step.krate, value.span()));
+    let inputs = read_inputs(&step.krate, used);
+    let at = krate_span(&step.krate, value.span());
     let value = quote_spanned!(value.span()=> #at::Payload::of_key(&(#value)));
     quote!(|__inputs| { #inputs ::core::result::Result::Ok(#value) })
 }
 
 fn labels(saga: &SagaModel) -> Option<TokenStream> {
-    let (krate, labels) = (&saga.krate, saga.settings.labels("labels")?);
+    let krate = &saga.krate;
+    let labels = saga.settings.labels("labels")?;
     let inputs = read_inputs(krate, &saga.inputs);
     let values = labels.iter().map(|label| {
-        let (name, ty, value) = (inputs::journal_name(&label.name), &label.ty, &label.value);
+        let name = inputs::journal_name(&label.name);
+        let ty = &label.ty;
+        let value = &label.value;
         let value = quote_spanned!(value.span()=> &(#value));
         quote!((#name, <#ty as #krate::Labelled>::value(#value)))
     });
@@ -182,10 +198,14 @@ fn labels(saga: &SagaModel) -> Option<TokenStream> {
 
 /// Generates a function on the saga's marker type for each label.
 pub(super) fn label_functions(saga: &SagaModel) -> Option<TokenStream> {
-    let (krate, item) = (&saga.krate, &saga.item);
-    let (marker, visibility) = (&item.signature.ident, &item.visibility);
+    let krate = &saga.krate;
+    let item = &saga.item;
+    let marker = &item.signature.ident;
+    let visibility = &item.visibility;
     let functions = saga.settings.labels("labels")?.iter().map(|label| {
-        let (function, name, ty) = (&label.name, inputs::journal_name(&label.name), &label.ty);
+        let function = &label.name;
+        let name = inputs::journal_name(&label.name);
+        let ty = &label.ty;
         let doc = format!("Returns the label `{name}`, for use in searches.");
         quote!(#[doc = #doc] #visibility const fn #function() -> #krate::Label<#ty> { #krate::Label::named(#name) })
     });
@@ -200,7 +220,9 @@ fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
         let saga = quote!(<Self as #krate::SagaType>);
         quote!(let #error = #krate::__private::undo_error::<#saga::Error>(#saga::DEFINITION.name, __error);)
     });
-    let (inputs, path, arguments) = (read_inputs(krate, &saga.inputs), &next.saga, &next.call.args);
+    let inputs = read_inputs(krate, &saga.inputs);
+    let path = &next.saga;
+    let arguments = &next.call.args;
     let at = krate_span(krate, path.span());
     let call = quote_spanned!(path.span()=> <#path as #at::__private::generated::FollowsAnUndo<_, _>>::function(#path)(#arguments));
     Some(quote! {
@@ -216,10 +238,12 @@ fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
 /// Generates a `let` statement that deserializes each input.
 fn read_inputs<'a>(krate: &Path, parameters: impl IntoIterator<Item = &'a Parameter>) -> TokenStream {
     let read = parameters.into_iter().map(|input| {
-        let (name, form) = (&input.name, inputs::form(krate, input));
+        let name = &input.name;
+        let form = inputs::form(krate, input);
+        let ty = &input.ty;
         // `inputs::form` does not name the step of an evidence input, so the variable needs a type annotation.
-        let ty = matches!(input.passed, Passed::Evidence(_)).then_some(&input.ty).map(|ty| quote!(: #ty));
-        quote!(#[allow(unused_variables)] let #name #ty = #krate::__private::Input::read(#form, __inputs)?;)
+        let annotation = if matches!(input.passed, Passed::Evidence(_)) { quote!(: #ty) } else { TokenStream::new() };
+        quote!(#[allow(unused_variables)] let #name #annotation = #krate::__private::Input::read(#form, __inputs)?;)
     });
     read.collect()
 }

@@ -34,7 +34,8 @@ pub(super) fn form(krate: &Path, input: &Parameter) -> TokenStream {
     let name = &input.journal_name;
     let of = |form: &str, ty: &Type| {
         let span = ty.span();
-        let (krate, form) = (krate_span(krate, span), Ident::new(form, span));
+        let krate = krate_span(krate, span);
+        let form = Ident::new(form, span);
         quote_spanned!(span=> #krate::__private::#form::<#ty>(#name))
     };
     match &input.passed {

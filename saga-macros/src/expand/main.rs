@@ -18,7 +18,9 @@ pub(crate) fn expand(library: Library, arguments: TokenStream, tokens: TokenStre
         errors.at(arguments, messages::MAIN_ARGUMENTS);
     }
     let library = Ident::new(library.name(), Span::call_site());
-    let (visibility, name, result) = (&item.visibility, &item.signature.ident, &item.signature.output);
+    let visibility = &item.visibility;
+    let name = &item.signature.ident;
+    let result = &item.signature.output;
     let shown = &item.attributes.shown;
     errors.put_behind(quote! {
         #(#shown)*

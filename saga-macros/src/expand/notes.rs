@@ -12,15 +12,25 @@ fn elements(saga: &SagaModel, graph: &Graph, steps: &mut Vec<Path>) -> String {
     for (from, node) in graph.nodes.iter().enumerate() {
         for (edge, settle) in node.next.iter().flat_map(|edge| edge.settles.iter().map(move |settle| (edge, settle))) {
             if settle.extent != Extent::Item {
-                let (to, calls, all) = (edge.to, calls(&settle.source), settle.extent == Extent::All);
+                let to = edge.to;
+                let calls = calls(&settle.source);
+                let all = settle.extent == Extent::All;
                 notes.push(format!("Settles {{ from: {from}, to: {to}, calls: {calls}, all: {all} }}"));
             }
         }
         if let Kind::Site(site) = &node.kind {
-            notes.extend(site.chooses.then(|| format!("Chooses({from})")));
-            notes.extend(site.matches.then(|| format!("Matches({from})")));
-            notes.extend(site.is_forever.then(|| format!("Forever({from})")));
-            notes.extend(graph.is_request(site).then(|| format!("Request({from})")));
+            if site.chooses {
+                notes.push(format!("Chooses({from})"));
+            }
+            if site.matches {
+                notes.push(format!("Matches({from})"));
+            }
+            if site.is_forever {
+                notes.push(format!("Forever({from})"));
+            }
+            if graph.is_request(site) {
+                notes.push(format!("Request({from})"));
+            }
         }
     }
     // A race that is not a `first!` is an `all!` with `fail fast`. Its `Race` node directly precedes the fork.
@@ -31,8 +41,12 @@ fn elements(saga: &SagaModel, graph: &Graph, steps: &mut Vec<Path>) -> String {
     notes.extend(graph.undone_calls.iter().map(|(undo, source)| format!("Undoes({undo}, {})", calls(source))));
     notes.extend(graph.hidden.iter().map(|source| format!("Hides({})", calls(source))));
     let name = &saga.item.signature.ident;
-    notes.extend(saga.settings.has("keeps").then(|| format!("Keeps(<{name} as ::saga_core::SagaType>::KEEPS)")));
-    notes.extend(graph.is_incomplete.then(|| "Incomplete".to_owned()));
+    if saga.settings.has("keeps") {
+        notes.push(format!("Keeps(<{name} as ::saga_core::SagaType>::KEEPS)"));
+    }
+    if graph.is_incomplete {
+        notes.push("Incomplete".to_owned());
+    }
     notes.iter().map(|note| format!("::saga_core::__private::notes::Note::{note}, ")).collect()
 }
 
@@ -51,7 +65,8 @@ fn calls(source: &Source, steps: &mut Vec<Path>) -> String {
 /// Generates the constants `NOTES` and `NOTES_OF_PARTS` of a `Reading` impl.
 pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
     let mut steps = Vec::new();
-    let (krate, own) = (&saga.krate, elements(saga, graph, &mut steps));
+    let krate = &saga.krate;
+    let elements = elements(saga, graph, &mut steps);
     let of_parts = graph.sites().filter_map(|(node, site)| {
         let part = graph.alias(site.undone.filter(|path| saga.parts().contains(&graph.paths[*path]))?);
         Some((node, quote!(<#part as #krate::__private::Part>::EVIDENCE)))
@@ -63,45 +78,58 @@ pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
         quote!(#krate::__private::notes::Note::Undoes(#node, #krate::__private::notes::Calls::Of(#evidence)),)
     });
     let undos: TokenStream = undos.collect();
-    let own = (!own.is_empty() || !undos.is_empty()).then(|| {
-        let own = super::text::code(&saga.settings, &own);
-        let steps = (!steps.is_empty())
-            .then(|| quote!(const __STEPS: &[&str] = &[#(<#steps as #krate::Step>::CONTRACT.name),*];));
-        quote!(const NOTES: &'static [#krate::__private::notes::Note] = { #steps &[#own #undos] };)
-    });
+    let mut constants = TokenStream::new();
+    if !elements.is_empty() || !undos.is_empty() {
+        let elements = super::text::code(&saga.settings, &elements);
+        let step_names = if steps.is_empty() {
+            TokenStream::new()
+        } else {
+            quote!(const __STEPS: &[&str] = &[#(<#steps as #krate::Step>::CONTRACT.name),*];)
+        };
+        constants.extend(
+            quote!(const NOTES: &'static [#krate::__private::notes::Note] = { #step_names &[#elements #undos] };),
+        );
+    }
     let calls: Vec<_> =
         graph.sites().filter(|(_, site)| site.is_part).map(|(_, site)| graph.alias(site.path)).collect();
-    let of_parts = (!calls.is_empty()).then(|| {
-        quote!(const NOTES_OF_PARTS: &'static [&'static [#krate::__private::notes::Note]] = &[#(<#calls as #krate::__private::Part>::NOTES),*];)
-    });
-    quote!(#own #of_parts)
+    if !calls.is_empty() {
+        constants.extend(quote!(const NOTES_OF_PARTS: &'static [&'static [#krate::__private::notes::Note]] = &[#(<#calls as #krate::__private::Part>::NOTES),*];));
+    }
+    constants
 }
 
 /// Generates the constant `SINCE` for a part, and for a saga that calls `since` or a part.
 pub(super) fn since(saga: &SagaModel) -> Option<TokenStream> {
-    let (krate, graph) = (&saga.krate, &saga.graph);
-    let (own, parts) = (graph.since.iter().map(|(version, _)| version), graph.parts());
+    let krate = &saga.krate;
+    let graph = &saga.graph;
+    let parts = graph.parts();
+    let calls_since_or_a_part = !graph.since.is_empty() || !parts.is_empty();
+    if !saga.is_part && !calls_since_or_a_part {
+        return None;
+    }
+    let versions = graph.since.iter().map(|(version, _)| version);
     let removing = &graph.removing;
     let aliases = parts.iter().map(|path| graph.alias(*path));
-    (!graph.since.is_empty() || !parts.is_empty() || saga.is_part).then(|| {
-        let nodes = graph.nodes.len();
-        let part_calls = graph.sites().filter_map(|(node, site)| {
-            let part = parts.iter().position(|path| site.is_part && *path == site.path)?;
-            Some(quote!((#node, #part)))
-        });
-        let edges = graph.nodes.iter().enumerate().flat_map(|(from, node)| node.next.iter().map(move |edge| (from, edge)));
-        let guards = edges.filter_map(|(from, edge)| {
-            let (to, (version, answer)) = (edge.to, edge.guard?);
-            Some(quote!(((#from, #to), #version, #answer)))
-        });
-        let ty = quote!(#krate::__private::notes::SinceCalls);
-        let calls = quote!(#ty {
-            own: &[#(#own),*], removing: &[#(#removing),*], parts: &[#(<#aliases as #krate::__private::Part>::SINCE),*],
-            nodes: #nodes, part_calls: &[#(#part_calls),*], guards: &[#(#guards),*], versioned: ::core::option::Option::None
-        });
-        match saga.part_version() {
-            Some((name, version)) => quote!(const SINCE: #ty = #ty { versioned: ::core::option::Option::Some((#name, #version, &#calls)), ..#ty::NONE };),
-            None => quote!(const SINCE: #ty = #calls;),
+    let nodes = graph.nodes.len();
+    let part_calls = graph.sites().filter_map(|(node, site)| {
+        let part = parts.iter().position(|path| site.is_part && *path == site.path)?;
+        Some(quote!((#node, #part)))
+    });
+    let edges = graph.nodes.iter().enumerate().flat_map(|(from, node)| node.next.iter().map(move |edge| (from, edge)));
+    let guards = edges.filter_map(|(from, edge)| {
+        let (to, (version, answer)) = (edge.to, edge.guard?);
+        Some(quote!(((#from, #to), #version, #answer)))
+    });
+    let ty = quote!(#krate::__private::notes::SinceCalls);
+    let calls = quote!(#ty {
+        own: &[#(#versions),*], removing: &[#(#removing),*],
+        parts: &[#(<#aliases as #krate::__private::Part>::SINCE),*],
+        nodes: #nodes, part_calls: &[#(#part_calls),*], guards: &[#(#guards),*], versioned: ::core::option::Option::None
+    });
+    Some(match saga.part_version() {
+        Some((name, version)) => {
+            quote!(const SINCE: #ty = #ty { versioned: ::core::option::Option::Some((#name, #version, &#calls)), ..#ty::NONE };)
         }
+        None => quote!(const SINCE: #ty = #calls;),
     })
 }

@@ -22,13 +22,15 @@ pub(super) fn steps(graph: &Graph) -> Vec<usize> {
 pub(super) fn encode(saga: &SagaModel, graph: &Graph) -> TokenStream {
     /// The digits of the largest `u128`.
     const LONGEST_NUMBER: usize = 39;
-    let (krate, settings, outline) = (&saga.krate, &saga.settings, of_literals(saga, graph));
+    let krate = &saga.krate;
+    let settings = &saga.settings;
+    let outline = of_literals(saga, graph);
     if !["version", "deadline", "owner"].iter().any(|name| settings.constant(name).is_some()) {
         return outline.to_token_stream();
     }
     let capacity = outline.len() + 2 * LONGEST_NUMBER + LONGEST_NAME;
-    let (version, deadline) =
-        (settings.number("version").unwrap_or(Number::Now(1)), super::text::option(settings.number("deadline")));
+    let version = settings.number("version").unwrap_or(Number::Now(1));
+    let deadline = super::text::option(settings.number("deadline"));
     let owner = settings.code("owner").unwrap_or_else(|| quote!(""));
     quote!(const { &#krate::__private::outline::WithSettings::<#capacity>::new(#outline, #version, #deadline, #owner) }.as_str())
 }
@@ -42,8 +44,10 @@ fn of_literals(saga: &SagaModel, graph: &Graph) -> String {
     let steps = steps(if graph.is_incomplete { graph } else { &saga.graph });
     // One character per step: `!` if the body completes right after it.
     let last: String = steps.iter().map(|step| if comes_last(graph, *step) { '!' } else { '.' }).collect();
-    let (mut states, mut transitions) = (String::new(), String::new());
-    let (mut texts, mut labels) = (Vec::new(), Vec::new());
+    let mut states = String::new();
+    let mut transitions = String::new();
+    let mut texts = Vec::new();
+    let mut labels = Vec::new();
     // A node is written to `states` as a code for its kind, followed by its number of edges. An edge is written to
     // `transitions` as its target and its condition, followed by `'` if it has an entry in `labels`.
     for node in &graph.nodes {

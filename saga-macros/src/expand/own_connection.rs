@@ -13,14 +13,17 @@ use syn::spanned::Spanned;
 
 /// Generates the calls that pass the step, its undo and its check to the attempt.
 pub(super) fn functions(step: &StepModel, transaction: &Type, forms: &TokenStream) -> Vec<Option<TokenStream>> {
-    let (cx, lock) = (inputs::local("cx"), lock(step, transaction));
+    let cx = inputs::local("cx");
+    let lock = lock(step, transaction);
     vec![Some(run(step, &lock, forms)), undo(step, &lock, forms), Some(quote!(.own_check(|#cx| #lock)))]
 }
 
 /// An environment that does not match the transaction is reported at the transaction's type.
 fn lock(step: &StepModel, transaction: &Type) -> TokenStream {
-    let (span, cx) = (transaction.span(), inputs::local("cx"));
-    let (krate, cx) = (krate_span(&step.krate, span), Ident::new(&cx.to_string(), cx.span().located_at(span)));
+    let span = transaction.span();
+    let cx = inputs::local("cx");
+    let krate = krate_span(&step.krate, span);
+    let cx = Ident::new(&cx.to_string(), cx.span().located_at(span));
     quote_spanned!(span=> #krate::__private::lock_barrier::<Self, #transaction>(#cx))
 }
 

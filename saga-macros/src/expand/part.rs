@@ -14,17 +14,23 @@ use quote::{ToTokens, quote};
 use syn::{ReturnType, Type};
 
 pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
-    let (krate, item) = (&part.krate, &part.item);
-    let (name, everywhere, function) = (&item.signature.ident, &item.attributes.everywhere, item.as_written());
+    let krate = &part.krate;
+    let item = &part.item;
+    let name = &item.signature.ident;
+    let everywhere = &item.attributes.everywhere;
+    let function = item.as_written();
     if !part.callable {
         return function;
     }
     // An invalid part still implements `Part`, so that its callers get no follow-up errors.
-    let (is_sound, incomplete) = (errors.is_empty() && part.body.is_some(), Graph::incomplete());
+    let is_sound = errors.is_empty() && part.body.is_some();
+    let incomplete = Graph::incomplete();
     let (graph, precise) = if is_sound { (&part.graph, part.checked()) } else { (&incomplete, &incomplete) };
     let function =
         if is_sound { stubbable(part).unwrap_or_else(|| conversions::explicit(part, function)) } else { function };
-    let (marker, fallback, imports) = (text::marker(item), fallback(part), imports(part));
+    let marker = text::marker(item);
+    let fallback = fallback(part);
+    let imports = imports(part);
     let steps =
         text::code(&part.settings, &format!("::saga_core::__private::nodes::<{}>()", steps(&outline::steps(graph))));
     let readings = [
@@ -32,13 +38,14 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
         reading(part, precise, "__Reading", "PRECISE", &steps),
     ];
     let assertions = if is_sound { assertions(part, precise, "in_part") } else { Vec::new() };
-    let warnings = is_sound.then(|| errors.flow_warnings()).filter(|warnings| !warnings.is_empty());
-    let facts = is_sound.then(|| [notes::since(part).unwrap_or_default(), facts(part)]).into_iter().flatten();
+    let warnings = if is_sound { errors.flow_warnings().clone() } else { TokenStream::new() };
+    let facts = if is_sound { vec![notes::since(part).unwrap_or_default(), facts(part)] } else { Vec::new() };
     let order =
-        if assertions.is_empty() && warnings.is_none() { String::new() } else { order(part, "read::<__Reading>") };
+        if assertions.is_empty() && warnings.is_empty() { String::new() } else { order(part, "read::<__Reading>") };
     let remainder =
         text::code(&part.settings, &[registration(graph, true), placeholder_macros(&part.graph), order].concat());
-    let (shapes, of_parts) = (shapes(graph), signals_of_parts(krate, graph));
+    let shapes = shapes(graph);
+    let of_parts = signals_of_parts(krate, graph);
     let children = text::code(&part.settings, &super::children::implementation(name, graph));
     quote! {
         #function
@@ -81,7 +88,8 @@ fn facts(part: &SagaModel) -> TokenStream {
         .filter(|output| steps.is_empty() && !part.is_generic(output))
         .and_then(|output| is_answer(krate, &output));
     let answer = answer.map(|is_answer| quote!(const RETURNS_AN_ANSWER: bool = #is_answer;));
-    let (own, parts) = (part.facts.longest_wait, part.parts());
+    let own = part.facts.longest_wait;
+    let parts = part.parts();
     let wait = (own > 0 || !parts.is_empty())
         .then(|| quote!(const LONGEST_WAIT: u64 = #krate::__private::generated::longest(&[#own #(, <#parts as #krate::__private::Part>::LONGEST_WAIT)*]);));
     quote!(#evidence #whole #answer #wait)
@@ -92,9 +100,12 @@ fn is_answer(krate: &syn::Path, output: &Type) -> Option<TokenStream> {
     let tokens = output.to_token_stream();
     // A dropped `Reply` has its own warning. A constant cannot name a lifetime or `impl`, which a macro may hide.
     let is_skipped = mentions_any(&tokens, &["Reply", "impl"]) || tokens.to_string().contains(['&', '\'', '!']);
+    if is_skipped {
+        return None;
+    }
     let summary = quote!(<Self as #krate::__private::Part>::SUMMARY);
     let has_no_effect = quote!(#summary.only_reads || #summary.awaits_a_signal && !#summary.has_an_effect);
     let as_a_signal = is(krate, output, &quote!(SIGNAL_CAN_MEAN_NO));
     let can_mean_no = quote!(#krate::__private::generated::can_mean_no::<#output>() || #as_a_signal);
-    (!is_skipped).then(|| quote!((#can_mean_no) && (#has_no_effect)))
+    Some(quote!((#can_mean_no) && (#has_no_effect)))
 }

@@ -8,7 +8,9 @@ use syn::{FnArg, GenericParam, Pat, ReturnType};
 
 /// Wraps the user's function. Returns `None` if the part cannot be stubbed, and so stays as it was written.
 pub(super) fn stubbable(part: &SagaModel) -> Option<TokenStream> {
-    let (krate, item, mut signature) = (&part.krate, &part.item, part.item.signature.clone());
+    let krate = &part.krate;
+    let item = &part.item;
+    let mut signature = part.item.signature.clone();
     let ReturnType::Type(_, result) = &item.signature.output else { return None };
     let generics = Vec::from_iter(item.signature.generics.params.iter().filter_map(|parameter| match parameter {
         GenericParam::Type(parameter) => Some(&parameter.ident),
@@ -41,13 +43,16 @@ pub(super) fn stubbable(part: &SagaModel) -> Option<TokenStream> {
         *input.pat = Pat::Verbatim(name.to_token_stream());
         arguments.push(name);
     }
-    let (name, saga, visibility) = (&item.signature.ident, arguments.first()?, &item.visibility);
+    let name = &item.signature.ident;
+    let saga = arguments.first()?;
+    let visibility = &item.visibility;
     signature.asyncness = None;
     signature.output = syn::parse_quote! {
         -> #krate::__private::generated::PartCall<#name, impl ::core::future::Future<Output = #result>>
     };
-    let (shown, everywhere, written) =
-        (&item.attributes.shown, &item.attributes.everywhere, super::conversions::explicit(part, item.named(name)));
+    let shown = &item.attributes.shown;
+    let everywhere = &item.attributes.everywhere;
+    let written = super::conversions::explicit(part, item.named(name));
     Some(quote! {
         #(#shown)* #(#everywhere)* #visibility #signature {
             #written

@@ -19,15 +19,20 @@ use syn::{FnArg, Path, Type};
 
 /// Expands a step, or returns `None` if its signature is invalid.
 pub(super) fn expand(step: &StepModel) -> Option<TokenStream> {
-    let (output, error) = step.result.as_ref().filter(|_| step.callable)?;
+    if !step.callable {
+        return None;
+    }
+    let (output, error) = step.result.as_ref()?;
     let forms = inputs::forms(&step.krate, &step.inputs);
     let implementation = implementation(step, &forms, output, error);
     Some([text::marker(&step.item), implementation, assertions(step), caller(step, &forms)].into_iter().collect())
 }
 
 fn caller(step: &StepModel, forms: &TokenStream) -> TokenStream {
-    let (krate, item) = (&step.krate, &step.item);
-    let (name, visibility) = (&item.signature.ident, &item.visibility);
+    let krate = &step.krate;
+    let item = &step.item;
+    let name = &item.signature.ident;
+    let visibility = &item.visibility;
     let Attributes { everywhere, shown, .. } = &item.attributes;
     let (names, types) = inputs::parameters(&step.inputs);
     let allow_many_arguments = inputs::allow_many_arguments(&step.inputs);
@@ -52,9 +57,12 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
     let name = &item.signature.ident;
     let lookup = if environment.to_string() == "()" { quote!(NoEnvironment) } else { quote!(ProvidedEnvironment) };
     let everywhere = &item.attributes.everywhere;
-    let (contract, extras) = (contract(step), hooks::extras(step));
+    let contract = contract(step);
+    let extras = hooks::extras(step);
     let declared = text::code(&step.settings, &format!("{} {ACT}", outline(step)));
-    let (function, stands_for, traits) = (step_function::expand(step), wrapper::constant(step), wrapper::traits(step));
+    let function = step_function::expand(step);
+    let stands_for = wrapper::constant(step);
+    let traits = wrapper::traits(step);
     let functions = match &step.transaction {
         Some(transaction) if step.uses_own_connection() => own_connection::functions(step, transaction, forms),
         _ => vec![wrapper::delegation(step), Some(run(step, forms)), undo(step, forms), check(step, forms)],
@@ -92,7 +100,8 @@ fn stored_error(krate: &Path, error: &Type) -> TokenStream {
         return error.to_token_stream();
     }
     let is_dynamic = is(krate, error, &quote!(DYNAMIC_ERROR));
-    let (krate, mut end) = (krate_span(krate, error.span()), Punct::new('>', Spacing::Alone));
+    let krate = krate_span(krate, error.span());
+    let mut end = Punct::new('>', Spacing::Alone);
     // An error that is not a `Failure` is reported from the first token to the last.
     end.set_span(error.to_token_stream().into_iter().last().map_or_else(|| error.span(), |last| last.span()));
     quote_spanned!(error.span()=> #krate::__private::generated::StoredError<#error, #is_dynamic #end)
@@ -136,7 +145,8 @@ fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
             quote!(.#method(#work, #forms))
         }
         None => {
-            let (method, output) = (method(made), step.result.as_ref().map(|(output, _)| output));
+            let method = method(made);
+            let output = step.result.as_ref().map(|(output, _)| output);
             let function = function(step, undo, Some(output.filter(|_| needs_output)));
             quote!(.#method(#function, #forms))
         }
@@ -184,7 +194,8 @@ fn function(step: &StepModel, function: TokenStream, made: Option<Option<&Type>>
     if !borrowed.chain(made.flatten()).any(has_deref_target) {
         return function;
     }
-    let (cx, others) = (inputs::local("cx"), variables(step, made.map(|_| inputs::local("made"))));
+    let cx = inputs::local("cx");
+    let others = variables(step, made.map(|_| inputs::local("made")));
     let call = spanned_call(&function, &quote!(#cx #others), function.span());
     quote!(|#cx #others| #call)
 }
@@ -237,81 +248,138 @@ fn transactional_closure(
 pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
     let krate = &step.krate;
     let contract = &quote!(#krate::contract);
-    let settings = &step.settings;
-    let undo_retry = settings
-        .inside("compensable")
-        .and_then(|undo| retry(undo, || quote!(#contract::Retry::DEFAULT_UNDO), contract));
-
-    let (redacted, renamed) = redacted(step);
-    let step_name = |path: &Path| {
-        let krate = krate_span(krate, path.span());
-        let node = node(&krate, &source::import_path(&step.item, path));
-        quote_spanned!(path.span()=> #krate::definition::required(#node),)
-    };
-    let (single, several): (Vec<_>, Vec<_>) = step.requires().into_iter().partition(|steps| steps.len() == 1);
-    let required: TokenStream = single.into_iter().flatten().map(step_name).collect();
-    let alternatives = several.iter().map(|steps| steps.iter().map(step_name).collect::<TokenStream>());
-    // The properties that are set as fields of `StepContract`.
-    let fields = [
-        settings.inside("verifiable").map(|verifiable| verification(verifiable, contract)),
-        settings.has("unknown").then(|| quote!(unknown: #contract::OnUnknown::Review,)),
-        settings.has("retriable").then(|| quote!(retriable: true,)),
-        retry(settings, || quote!(#contract::Retry::DEFAULT), contract).map(|retry| quote!(retry: #retry,)),
-        undo_retry.map(|retry| quote!(undo_retry: #retry,)),
-        settings.code("timeout").map(|timeout| quote!(timeout: #timeout,)),
-        settings.code("total_timeout").map(|within| quote!(within: ::core::option::Option::Some(#within),)),
-        (!required.is_empty()).then(|| quote!(requires: &[#required],)),
-        (!redacted.is_empty()).then(|| quote!(redacted: &[#(#redacted),*],)),
-        settings.code("owner").map(|owner| quote!(owner: ::core::option::Option::Some(#owner),)),
-        settings.has("approval").then(|| quote!(two_people: true,)),
-    ];
-    let fields: TokenStream = fields.into_iter().flatten().collect();
-    // The properties that are set through its methods.
-    let windows = windows(settings);
-    let set_windows = windows.iter().any(Option::is_some).then(|| {
-        let [remembered, until] = windows.map(option);
-        quote!(.with_windows(#remembered, #until))
-    });
-    let declared = [Some(settings), settings.inside("compensable"), settings.inside("verifiable")]
-        .map(|settings| settings.is_some_and(|settings| settings.has("retry")));
-    let set_declared = declared.contains(&true).then(|| quote!(.with_declared_retries(#(#declared),*)));
-    let consumed = Vec::from_iter(consumed_steps(step));
-    let functions = step
-        .requires()
-        .into_iter()
-        .flatten()
-        .map(|path| node(&krate_span(krate, path.span()), &source::import_path(&step.item, path)));
-    let functions: Vec<_> = functions.map(|node| quote!(#krate::__private::generated::function_name(#node))).collect();
-    let setters = [
-        settings.inside("verifiable").filter(|check| check.has("detects_undo")).map(|_| quote!(.with_undo_detection())),
-        (!functions.is_empty()).then(|| quote!(.with_required_functions(const { &[#(#functions),*] }))),
-        set_windows,
-        step.uses_own_connection().then(|| quote!(.with_own_connection())),
-        set_declared,
-        (!renamed.is_empty()).then(|| quote!(.with_redacted_parameters(&[#(#renamed),*]))),
-        inputs::renamed_path(&step.item.signature.ident, settings).map(|path| quote!(.with_function(#path))),
-        settings.has("provisional").then(|| quote!(.with_provisional(true))),
-        (!several.is_empty()).then(|| quote!(.with_alternatives(const { &[#(&[#alternatives]),*] }))),
-        (!consumed.is_empty()).then(|| quote!(.with_consumed(&[#(<#consumed as #krate::Step>::OUTLINE),*]))),
-        wrapper::wrapped(step).map(|wrapped| quote!(.inheriting(&#wrapped::CONTRACT))),
-    ];
+    let fields = contract_fields(step, contract);
+    let setters = contract_setters(step);
+    if fields.is_empty() && setters.is_empty() {
+        return None;
+    }
     // Apply both to the contract that `OUTLINE` encodes.
     let defaults = quote!(#contract::StepContract::read(<Self as #krate::Step>::OUTLINE) #(#setters)*);
-    let value = match fields.is_empty() {
-        true => setters.iter().any(Option::is_some).then_some(defaults)?,
-        false => quote!(#contract::StepContract { #fields ..#defaults }),
-    };
+    let value = if fields.is_empty() { defaults } else { quote!(#contract::StepContract { #(#fields)* ..#defaults }) };
     Some(quote!(const CONTRACT: #contract::StepContract = #value;))
+}
+
+/// Generates the properties that are set as fields of `StepContract`. `contract` is the path of that type's module.
+fn contract_fields(step: &StepModel, contract: &TokenStream) -> Vec<TokenStream> {
+    let settings = &step.settings;
+    let mut fields = Vec::new();
+    if let Some(verifiable) = settings.inside("verifiable") {
+        fields.push(verification(verifiable, contract));
+    }
+    if settings.has("unknown") {
+        fields.push(quote!(unknown: #contract::OnUnknown::Review,));
+    }
+    if settings.has("retriable") {
+        fields.push(quote!(retriable: true,));
+    }
+    if let Some(retry) = retry(settings, || quote!(#contract::Retry::DEFAULT), contract) {
+        fields.push(quote!(retry: #retry,));
+    }
+    if let Some(undo) = settings.inside("compensable")
+        && let Some(retry) = retry(undo, || quote!(#contract::Retry::DEFAULT_UNDO), contract)
+    {
+        fields.push(quote!(undo_retry: #retry,));
+    }
+    if let Some(timeout) = settings.code("timeout") {
+        fields.push(quote!(timeout: #timeout,));
+    }
+    if let Some(within) = settings.code("total_timeout") {
+        fields.push(quote!(within: ::core::option::Option::Some(#within),));
+    }
+    let without_alternatives = step.requires().into_iter().filter(|steps| steps.len() == 1);
+    let required: TokenStream = without_alternatives.flatten().map(|path| required_step(step, path)).collect();
+    if !required.is_empty() {
+        fields.push(quote!(requires: &[#required],));
+    }
+    let (redacted, _) = redacted(step);
+    if !redacted.is_empty() {
+        fields.push(quote!(redacted: &[#(#redacted),*],));
+    }
+    if let Some(owner) = settings.code("owner") {
+        fields.push(quote!(owner: ::core::option::Option::Some(#owner),));
+    }
+    if settings.has("approval") {
+        fields.push(quote!(two_people: true,));
+    }
+    fields
+}
+
+/// Generates the properties that are set through the methods of `StepContract`.
+fn contract_setters(step: &StepModel) -> Vec<TokenStream> {
+    let StepModel { krate, settings, .. } = step;
+    let mut setters = Vec::new();
+    if settings.inside("verifiable").is_some_and(|check| check.has("detects_undo")) {
+        setters.push(quote!(.with_undo_detection()));
+    }
+    let mut functions = Vec::new();
+    for path in step.requires().into_iter().flatten() {
+        let node = node(&krate_span(krate, path.span()), &source::import_path(&step.item, path));
+        functions.push(quote!(#krate::__private::generated::function_name(#node)));
+    }
+    if !functions.is_empty() {
+        setters.push(quote!(.with_required_functions(const { &[#(#functions),*] })));
+    }
+    let windows = windows(settings);
+    if windows.iter().any(Option::is_some) {
+        let [remembered, until] = windows.map(option);
+        setters.push(quote!(.with_windows(#remembered, #until)));
+    }
+    if step.uses_own_connection() {
+        setters.push(quote!(.with_own_connection()));
+    }
+    let declares_retry = [Some(settings), settings.inside("compensable"), settings.inside("verifiable")]
+        .map(|settings| settings.is_some_and(|settings| settings.has("retry")));
+    if declares_retry.contains(&true) {
+        setters.push(quote!(.with_declared_retries(#(#declares_retry),*)));
+    }
+    let (_, renamed) = redacted(step);
+    if !renamed.is_empty() {
+        setters.push(quote!(.with_redacted_parameters(&[#(#renamed),*])));
+    }
+    if let Some(path) = inputs::renamed_path(&step.item.signature.ident, settings) {
+        setters.push(quote!(.with_function(#path)));
+    }
+    if settings.has("provisional") {
+        setters.push(quote!(.with_provisional(true)));
+    }
+    let mut alternatives: Vec<TokenStream> = Vec::new();
+    for steps in step.requires().into_iter().filter(|steps| steps.len() != 1) {
+        alternatives.push(steps.iter().map(|path| required_step(step, path)).collect());
+    }
+    if !alternatives.is_empty() {
+        setters.push(quote!(.with_alternatives(const { &[#(&[#alternatives]),*] })));
+    }
+    let consumed = Vec::from_iter(consumed_steps(step));
+    if !consumed.is_empty() {
+        setters.push(quote!(.with_consumed(&[#(<#consumed as #krate::Step>::OUTLINE),*])));
+    }
+    if let Some(wrapped) = wrapper::wrapped(step) {
+        setters.push(quote!(.inheriting(&#wrapped::CONTRACT)));
+    }
+    setters
+}
+
+/// Generates the array element for a step in `requires(..)`.
+fn required_step(step: &StepModel, path: &Path) -> TokenStream {
+    let krate = krate_span(&step.krate, path.span());
+    let node = node(&krate, &source::import_path(&step.item, path));
+    quote_spanned!(path.span()=> #krate::definition::required(#node),)
 }
 
 /// Returns the journal's names for `redact(..)`, and the Rust names that differ from them.
 fn redacted(step: &StepModel) -> (Vec<String>, Vec<String>) {
-    let (mut redacted, mut renamed) = (Vec::new(), Vec::new());
+    let mut redacted = Vec::new();
+    let mut renamed = Vec::new();
     for name in step.settings.names("redact").into_iter().flatten() {
-        let (written, journaled) = (inputs::journal_name(name), inputs::input_name(name, &step.inputs));
+        let written = inputs::journal_name(name);
+        let journaled = inputs::input_name(name, &step.inputs);
         if written != journaled {
             // `output` also names the step's output.
-            if written == "output" { &mut redacted } else { &mut renamed }.push(written);
+            if written == "output" {
+                redacted.push(written);
+            } else {
+                renamed.push(written);
+            }
         }
         redacted.push(journaled);
     }
@@ -382,7 +450,8 @@ fn node(krate: &Path, path: &Path) -> TokenStream {
 ///
 /// They are separate from the contract, because a contract that fails to evaluate would also be reported at each use.
 fn assertions(step: &StepModel) -> TokenStream {
-    let (name, everywhere) = (&step.item.signature.ident, &step.item.attributes.everywhere);
+    let name = &step.item.signature.ident;
+    let everywhere = &step.item.attributes.everywhere;
     let assertion = |path: &Path| {
         let krate = krate_span(&step.krate, path.span());
         let node = node(&krate, &source::import_path(&step.item, path));
@@ -471,9 +540,11 @@ fn retry(settings: &Settings, default: impl Fn() -> TokenStream, contract: &Toke
         retry.code("jitter").map(|jitter| quote!(jitter: #jitter,)),
     ];
     // If all fields are given, `..default` would make clippy warn at the user's step.
-    let rest = fields.iter().any(Option::is_none).then(|| {
+    let rest = if fields.iter().any(Option::is_none) {
         let default = default();
         quote!(..#default)
-    });
+    } else {
+        TokenStream::new()
+    };
     Some(quote!(#contract::Retry { #(#fields)* #rest }))
 }

@@ -9,7 +9,8 @@ use syn::spanned::Spanned;
 
 /// Passes an undo or a check to `complete`, the library function that adds the parameters that it leaves out.
 pub(super) fn completed(step: &StepModel, path: &Path, complete: &str) -> TokenStream {
-    let (krate, complete) = (krate_span(&step.krate, path.span()), text::code(&step.settings, complete));
+    let krate = krate_span(&step.krate, path.span());
+    let complete = text::code(&step.settings, complete);
     quote_spanned!(path.span()=> #krate::__private::generated::#complete(#path))
 }
 

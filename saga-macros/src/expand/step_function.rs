@@ -70,7 +70,8 @@ impl VisitMut for Errors<'_> {
 
     fn visit_expr_try_mut(&mut self, question: &mut ExprTry) {
         visit_mut::visit_expr_try_mut(self, question);
-        let (operand, at) = (&question.expr, question.question_token.span);
+        let operand = &question.expr;
+        let at = question.question_token.span;
         let krate = krate_span(&self.step.krate, at);
         let mut cx = self.context.clone();
         cx.set_span(cx.span().located_at(at));

@@ -22,7 +22,8 @@ pub(super) fn code(settings: &Settings, text: &str) -> TokenStream {
 /// because generated code uses it.
 pub(super) fn marker(item: &FunctionItem) -> TokenStream {
     let FunctionItem { visibility, signature, attributes, .. } = item;
-    let (everywhere, name) = (&attributes.everywhere, &signature.ident);
+    let everywhere = &attributes.everywhere;
+    let name = &signature.ident;
     let names = lex("#[doc(hidden)] #[allow(non_camel_case_types, missing_docs, unreachable_pub)]");
     quote!(#(#everywhere)* #names #visibility enum #name {})
 }

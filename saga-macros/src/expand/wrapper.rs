@@ -25,7 +25,8 @@ pub(super) fn delegation(step: &StepModel) -> Option<TokenStream> {
 
 /// Generates `Step::STANDS_FOR`.
 pub(super) fn constant(step: &StepModel) -> Option<TokenStream> {
-    let (krate, wrapped) = (&step.krate, wrapped(step)?);
+    let krate = &step.krate;
+    let wrapped = wrapped(step)?;
     let chain = quote!(#krate::__private::outline::Chain);
     Some(quote! {
         const STANDS_FOR: #chain<#krate::contract::StepName> =
@@ -35,12 +36,12 @@ pub(super) fn constant(step: &StepModel) -> Option<TokenStream> {
 
 /// Generates the traits that a wrapper has if the wrapped step has them.
 pub(super) fn traits(step: &StepModel) -> Option<TokenStream> {
-    let (krate, path, name, everywhere) =
-        (&step.krate, step.wrapped()?, &step.item.signature.ident, &step.item.attributes.everywhere);
-    let (generated, attributes) = (
-        quote!(#krate::__private::generated),
-        quote!(#(#everywhere)* #[allow(unused_lifetimes)] #[diagnostic::do_not_recommend]),
-    );
+    let krate = &step.krate;
+    let path = step.wrapped()?;
+    let name = &step.item.signature.ident;
+    let everywhere = &step.item.attributes.everywhere;
+    let generated = quote!(#krate::__private::generated);
+    let attributes = quote!(#(#everywhere)* #[allow(unused_lifetimes)] #[diagnostic::do_not_recommend]);
     // Without `for<..>`, the compiler would reject a bound that is false.
     Some(quote! {
         #attributes impl #generated::Compensable for #name where for<'a> #path: #generated::Compensable {}
@@ -51,12 +52,13 @@ pub(super) fn traits(step: &StepModel) -> Option<TokenStream> {
 /// Generates the statements that compare a wrapper's inputs and properties with those of the wrapped step.
 pub(super) fn assertions(step: &StepModel) -> Option<TokenStream> {
     let ((path, krate), wrapped, name) = (with_library(step)?, wrapped(step)?, &step.item.signature.ident);
-    let (mut steps, mut bounds) = (Vec::new(), Vec::new());
+    let mut steps = Vec::new();
+    let mut bounds = Vec::new();
     let mut parameter = |input: &Parameter| {
         let Passed::Evidence(evidence) = input.passed else { return input.ty.to_token_stream() };
         let done = if let Type::Reference(borrowed) = &input.ty { &*borrowed.elem } else { &input.ty };
-        let (own, theirs) =
-            (arguments(done, "Done").and_then(|mut steps| steps.pop()), quote::format_ident!("__S{}", steps.len()));
+        let own = arguments(done, "Done").and_then(|mut steps| steps.pop());
+        let theirs = quote::format_ident!("__S{}", steps.len());
         bounds.push(quote!(#own: #krate::__private::generated::StandsFor<#theirs>));
         steps.push(quote!(#theirs: #krate::Step));
         let reference = (evidence == Evidence::Needed).then(|| quote!(&));
@@ -117,7 +119,8 @@ impl VisitMut for Calls<'_> {
             && !call.args.iter().any(|argument| argument.to_token_stream().to_string().contains('|'))
             && as_path(&call.func).is_some_and(|path| self.is_function(path))
         {
-            let (function, at) = (&call.func, call.func.span());
+            let function = &call.func;
+            let at = call.func.span();
             let krate = krate_span(&self.step.krate, at);
             *call.func = parse_quote_spanned!(at=> #krate::__private::generated::Callee(#function).__callable());
             self.has_changed = true;
