@@ -49,9 +49,13 @@ impl Visit<'_> for Finder<'_> {
     }
     fn visit_expr_path(&mut self, path: &ExprPath) {
         let names = segments(path);
-        let imported = || self.imports.substitute(&names).filter(|_| !self.bound.contains(&names[0]));
-        let is_own = || path.qself.is_none() && declares_type(&path.path.segments[0].ident);
-        if let Some(substitute) = substitute(&names).filter(|_| !is_own()).or_else(imported) {
+        let is_users_type = || path.qself.is_none() && declares_type(&path.path.segments[0].ident);
+        let is_shadowed = || self.bound.contains(&names[0]);
+        let substitute = match substitute(&names) {
+            Some(substitute) if !is_users_type() => Some(substitute),
+            _ => self.imports.substitute(&names).filter(|_| !is_shadowed()),
+        };
+        if let Some(substitute) = substitute {
             self.errors.at(path, messages::forbidden(path, substitute));
         }
         visit::visit_expr_path(self, path);
@@ -66,7 +70,8 @@ impl Visit<'_> for Finder<'_> {
         }
     }
     fn visit_expr_method_call(&mut self, call: &syn::ExprMethodCall) {
-        let (receiver, method) = (&call.receiver, &call.method);
+        let receiver = &call.receiver;
+        let method = &call.method;
         let is_time = |name: &syn::Ident| name == "UNIX_EPOCH" || self.times.iter().any(|time| name == time);
         if method == "elapsed" && as_path(receiver).and_then(last_ident).is_some_and(is_time) {
             self.errors.at(call, messages::forbidden(&quote::quote!(#receiver.elapsed()), &TIME));
@@ -141,7 +146,9 @@ impl PathBuilder {
     }
 
     fn report(&self, errors: &mut Errors) {
-        if let Some(substitute) = substitute(&self.names).filter(|_| !self.after_dot) {
+        if let Some(substitute) = substitute(&self.names)
+            && !self.after_dot
+        {
             errors.at(&self.tokens, messages::forbidden(&self.tokens, substitute));
         }
     }

@@ -17,13 +17,19 @@ pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
     if !errors.is_empty() {
         return;
     }
-    if let Some(at) = step.settings.get("provisional").filter(|_| !step.settings.has("compensable")) {
+    if let Some(at) = step.settings.get("provisional")
+        && !step.settings.has("compensable")
+    {
         errors.at(at, messages::PROVISIONAL_WITHOUT_UNDO);
     }
-    if let Some(at) = step.settings.get("once").filter(|_| step.settings.has("read_only")) {
+    if let Some(at) = step.settings.get("once")
+        && step.settings.has("read_only")
+    {
         errors.at(at, messages::ONCE_READ_ONLY);
     }
-    if let Some(at) = step.settings.get("limit_key").filter(|_| !step.settings.has("limit")) {
+    if let Some(at) = step.settings.get("limit_key")
+        && !step.settings.has("limit")
+    {
         errors.at(at, messages::KEY_WITHOUT_LIMIT);
     }
     let once = step.settings.named("once").map(|key| (&key.value, messages::ONCE_KEY_VARIES));

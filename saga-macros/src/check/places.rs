@@ -7,9 +7,9 @@ impl Warning {
     /// Adds the note "`what` at line N" about another place.
     pub(crate) fn with_place(self, what: &str, at: impl Into<Option<Span>>) -> Warning {
         // Spans have lines only inside the compiler.
-        match at.into().filter(|_| proc_macro::is_available()) {
-            Some(at) => self.with_line(what, at.unwrap().line()),
-            None => self,
+        match at.into() {
+            Some(at) if proc_macro::is_available() => self.with_line(what, at.unwrap().line()),
+            _ => self,
         }
     }
 

@@ -54,7 +54,8 @@ pub(crate) fn check_part(part: &SagaModel, errors: &mut Errors) -> PartFacts {
 }
 
 fn body(saga: &SagaModel, errors: &mut Errors) -> PartFacts {
-    let (signature, mut facts) = (&saga.item.signature, PartFacts::default());
+    let signature = &saga.item.signature;
+    let mut facts = PartFacts::default();
     if let Some(body) = &saga.body {
         forbidden::check(signature, body, errors);
         // The remaining checks assume a body without errors.

@@ -13,7 +13,8 @@ use syn::spanned::Spanned;
 
 pub(super) fn check(saga: &SagaModel, errors: &mut Errors) {
     let Some(version) = saga.settings.number("version") else { return };
-    let (krate, name) = (&saga.krate, &saga.item.signature.ident);
+    let krate = &saga.krate;
+    let name = &saga.item.signature.ident;
     let Some(earlier) = saga.settings.path("continues") else {
         if !saga.settings.mentioned("continues") {
             saga.graph.since.iter().for_each(|(_, at)| errors.warn(*at, messages::SINCE_ALWAYS_TRUE));

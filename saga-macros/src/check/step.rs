@@ -20,7 +20,8 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     if let Some((output, _)) = &step.result {
         super::map_keys(output, errors);
     }
-    let (name, settings) = (&step.item.signature.ident, &step.settings);
+    let name = &step.item.signature.ident;
+    let settings = &step.settings;
     timing(settings, errors);
     if let Some(itself) =
         settings.requirements("requires").into_iter().flatten().flatten().find(|path| path.is_ident(name))
@@ -43,28 +44,32 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     }
     amounts::check(step, errors);
     super::intent::check_step(step, errors);
-
-    if let (Some(_), Some(syn::FnArg::Typed(transaction))) =
-        (&step.transaction, step.item.signature.inputs.iter().nth(1))
-    {
-        let written = |name: &str| mentions(step.item.body.clone(), name);
-        let names = names(&transaction.pat);
-        if !names.iter().any(|name| written(name)) {
-            errors.warn(transaction.pat.span(), messages::TRANSACTION_UNUSED);
-        } else if let Some(at) = names
-            .first()
-            .and_then(|name| key_usage::effect_outside_transaction(&syn::parse2(step.item.body.clone()).ok()?, name))
-        {
-            errors.warn(at, messages::NOT_ROLLED_BACK);
-        }
-        if let Some(at) = end_of_a_transaction(step.item.body.clone()) {
-            errors.warn(at, messages::TRANSACTION_ENDED);
-        }
-    }
+    transaction(step, errors);
     for name in settings.names("redact").into_iter().flatten() {
         if name != "output" && !step.inputs.iter().any(|input| input.name == *name) {
             errors.at(name, messages::redacts_nothing(name));
         }
+    }
+}
+
+/// Warns if a transactional step ignores its transaction, has an effect outside it, or ends it.
+fn transaction(step: &StepModel, errors: &mut Errors) {
+    if step.transaction.is_none() {
+        return;
+    }
+    let Some(syn::FnArg::Typed(transaction)) = step.item.signature.inputs.iter().nth(1) else { return };
+    let names = names(&transaction.pat);
+    let is_used = names.iter().any(|name| mentions(step.item.body.clone(), name));
+    if !is_used {
+        errors.warn(transaction.pat.span(), messages::TRANSACTION_UNUSED);
+    } else if let Some(name) = names.first()
+        && let Ok(body) = syn::parse2::<syn::Block>(step.item.body.clone())
+        && let Some(at) = key_usage::effect_outside_transaction(&body, name)
+    {
+        errors.warn(at, messages::NOT_ROLLED_BACK);
+    }
+    if let Some(at) = end_of_a_transaction(step.item.body.clone()) {
+        errors.warn(at, messages::TRANSACTION_ENDED);
     }
 }
 
@@ -75,8 +80,9 @@ fn end_of_a_transaction(body: TokenStream) -> Option<Span> {
         TokenTree::Literal(literal) => {
             let sql = literal.to_string().trim_start_matches(['r', '#', '"', ' ']).to_uppercase();
             let keyword = sql.split(|character: char| !character.is_alphanumeric() && character != '_').next();
-            let ends = keyword == Some("COMMIT") || keyword == Some("ROLLBACK") && !sql.starts_with("ROLLBACK TO");
-            ends.then(|| literal.span())
+            // `ROLLBACK TO` returns to a savepoint, and leaves the transaction open.
+            let is_full_rollback = keyword == Some("ROLLBACK") && !sql.starts_with("ROLLBACK TO");
+            if keyword == Some("COMMIT") || is_full_rollback { Some(literal.span()) } else { None }
         }
         _ => None,
     })
@@ -117,8 +123,8 @@ fn reversibility(step: &StepModel, errors: &mut Errors) {
     }
     let consumed = step.inputs.iter().find(|input| matches!(input.passed, Passed::Evidence(Evidence::Consumed)));
     // A `no_undo` step may consume evidence only if it is also `verifiable`.
-    let keeps = settings.get("no_undo").filter(|_| !settings.has("verifiable"));
-    if let (Some(class), Some(input)) = (settings.get("read_only").or(keeps), consumed) {
+    let unverified_no_undo = if settings.has("verifiable") { None } else { settings.get("no_undo") };
+    if let (Some(class), Some(input)) = (settings.get("read_only").or(unverified_no_undo), consumed) {
         errors.at(&input.ty, messages::consumes_evidence(class, &input.ty));
     }
     if let (Some(input), [], Some(_)) = (consumed, declared.as_slice(), settings.get("verifiable"))
@@ -178,16 +184,16 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         }
         (Some(first), Some(other)) => errors.at(other, messages::contradiction(first, other)),
         (None, Some(at)) => {
-            let reviewed = settings.has("unknown");
             // A read can safely be sent again.
-            let verified = settings.has("verifiable") || settings.has("read_only");
-            // The outcome of a `no_undo` step does not have to be known.
-            let no_undo = settings.has("no_undo");
-            if !reviewed && !verified && !no_undo {
-                errors.at(at, messages::NOT_IDEMPOTENT_UNVERIFIED);
-            }
-            if let (true, false, Some(retriable)) = (no_undo, reviewed || verified, settings.get("retriable")) {
-                errors.at(retriable, messages::NO_UNDO_RETRIABLE);
+            let is_verified = settings.has("verifiable") || settings.has("read_only");
+            let resolves_unknown_outcome = is_verified || settings.has("unknown");
+            if !resolves_unknown_outcome {
+                // The outcome of a `no_undo` step does not have to be known.
+                if !settings.has("no_undo") {
+                    errors.at(at, messages::NOT_IDEMPOTENT_UNVERIFIED);
+                } else if let Some(retriable) = settings.get("retriable") {
+                    errors.at(retriable, messages::NO_UNDO_RETRIABLE);
+                }
             }
         }
         _ => {}
@@ -199,6 +205,12 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
     {
         errors.warn(at, messages::VALUE_VARIES);
     }
+    idempotency_key(step, errors);
+}
+
+/// Checks that a step that declares `idempotent(key)` sends its key, and that only such a step declares `ttl`.
+fn idempotency_key(step: &StepModel, errors: &mut Errors) {
+    let settings = &step.settings;
     let Some(key) = settings.get_inside("idempotent", "key") else {
         if let Some(at) = settings.get_inside("idempotent", "ttl") {
             errors.at(at, messages::TTL_WITHOUT_KEY);
@@ -225,7 +237,9 @@ fn timing(settings: &Settings, errors: &mut Errors) {
     [settings].into_iter().chain(groups).for_each(|settings| policy(settings, errors));
     let total = settings.get("total_timeout").zip(settings.number("total_timeout"));
     // A wrapper may inherit either timeout, so the library compares them.
-    if let Some((at, total)) = total.as_ref().filter(|_| !settings.has("wraps")) {
+    if let Some((at, total)) = &total
+        && !settings.has("wraps")
+    {
         let (timeout, message) = match settings.number("timeout") {
             Some(timeout) => (timeout, messages::WITHIN_SHORTER_THAN_TIMEOUT),
             None => (Number::Now(DEFAULT_TIMEOUT_MICROS), messages::WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT),

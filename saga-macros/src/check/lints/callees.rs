@@ -27,7 +27,8 @@ impl Callees<'_> {
     /// Returns `of_part` for a part and `of_step` for a step. `of_part` names a constant of `Part`, and `of_step` may
     /// use the variable `contract`.
     fn either(self, callee: &Path, of_part: TokenStream, of_step: TokenStream) -> TokenStream {
-        let (krate, callee) = (self.krate, &without_arguments(callee));
+        let krate = self.krate;
+        let callee = &without_arguments(callee);
         match self.is_part(callee) {
             true => quote!(<#callee as #krate::__private::Part>::#of_part),
             // `publish_state(cx, ..)` may be a user's step, or the built-in call with its `::<T>` forgotten. The
@@ -67,7 +68,8 @@ impl Callees<'_> {
     /// where the alias is in scope.
     pub(super) fn reads_an_answer(self, callee: &Path) -> Option<TokenStream> {
         let callee = &without_arguments(callee);
-        let (krate, alias) = (self.krate, alias(self.paths.iter().position(|known| known == callee)?, callee.span()));
+        let krate = self.krate;
+        let alias = alias(self.paths.iter().position(|known| known == callee)?, callee.span());
         Some(match self.is_part(callee) {
             true => quote!(<#alias as #krate::__private::Part>::RETURNS_AN_ANSWER),
             false => is(krate, &alias, &quote!(READS_AN_ANSWER)),

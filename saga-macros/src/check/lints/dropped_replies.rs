@@ -168,7 +168,8 @@ impl Finder<'_> {
 
     fn match_arms(&mut self, choice: &syn::ExprMatch) -> Option<Carrier> {
         // `left` is the matched value's reply, as far as no earlier arm has taken it.
-        let (mut left, mut value) = (self.value(&choice.expr), None);
+        let mut left = self.value(&choice.expr);
+        let mut value = None;
         for arm in &choice.arms {
             // The `_` of a two-armed `match` is the `else` of an `if let`, and gets the same verdict.
             let is_else = matches!((&choice.arms[..], &arm.pat), ([first, _], Pat::Wild(_)) if !matches!(first.pat, Pat::Guard(_) | Pat::Or(_)));

@@ -23,7 +23,8 @@ pub(super) fn check(callees: Callees<'_>, handle: &Ident, expr: &Expr, errors: &
 
 /// Returns whether the arguments of a call are loop-invariant, that is, mentioned nowhere else in the loop.
 fn has_invariant_arguments(loop_expr: &Expr, call: &ExprCall, handle: &Ident) -> bool {
-    let (arguments, all) = (words(&call.args), words(loop_expr));
+    let arguments = words(&call.args);
+    let all = words(loop_expr);
     let count = |names: &[String], name: &String| names.iter().filter(|other| *other == name).count();
     arguments.iter().all(|name| handle == name || count(&all, name) == count(&arguments, name))
 }

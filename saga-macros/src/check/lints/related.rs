@@ -12,7 +12,8 @@ use syn::spanned::Spanned;
 pub(super) fn only_place(graph: &Graph, nodes: impl Iterator<Item = usize>) -> Option<Span> {
     let mut places = nodes.map(|node| &graph.nodes[node].at);
     let first = places.next()?;
-    places.all(|other| place_of(other) == place_of(first)).then(|| first.span())
+    let is_shared = places.all(|other| place_of(other) == place_of(first));
+    if is_shared { Some(first.span()) } else { None }
 }
 
 /// Returns a call that directly follows the failure of the part or fork at `node`.

@@ -131,8 +131,10 @@ impl Reader {
     }
 
     pub(super) fn method_call(&mut self, call: &ExprMethodCall) -> Value {
-        let (method, at) = (call.method.to_string(), call.method.span());
-        let (method, first) = (method.as_str(), call.args.first());
+        let method = call.method.to_string();
+        let at = call.method.span();
+        let method = method.as_str();
+        let first = call.args.first();
         if let (Expr::Array(array), "join" | "concat") = (&*call.receiver, method) {
             let separator = first.map_or_else(|| Value::literal(String::new()), |separator| self.value(separator));
             let texts = array.elems.iter().flat_map(|text| [separator.clone(), self.value(text)]);
@@ -207,8 +209,11 @@ impl Reader {
 
     /// Evaluates a method that returns or removes a part of a key. Returns `None` for other methods.
     fn shortened(&mut self, receiver: &Value, call: &ExprMethodCall, arguments: &[Value]) -> Option<Value> {
-        let (method, at, mut text) = (call.method.to_string(), call.method.span(), receiver.clone());
-        let (first, is_split) = (call.args.first(), receiver.has(Shape::Parts));
+        let method = call.method.to_string();
+        let at = call.method.span();
+        let mut text = receiver.clone();
+        let first = call.args.first();
+        let is_split = receiver.has(Shape::Parts);
         // The result of the call, and the length that remains in the receiver.
         let (value, kept) = match (method.as_str(), first) {
             ("get" | "drain", Some(range)) if is_full_range(range) => return Some(text),

@@ -182,7 +182,8 @@ impl Reader {
     }
 
     fn binary(&mut self, binary: &syn::ExprBinary) -> Value {
-        let (left, right) = (self.value(&binary.left), self.value(&binary.right));
+        let left = self.value(&binary.left);
+        let right = self.value(&binary.right);
         match binary.op {
             BinOp::Add(_) => return Value::concat(vec![left, right]),
             BinOp::AddAssign(_) => self.append(&binary.left, right),
