@@ -21,7 +21,8 @@ pub(crate) fn answers_with_a_result<'a>(wait: &'a ExprAwait, handle: &syn::Ident
     let syn::PathSegment { ident: step, arguments } = step.segments.last()?;
     let is_wait =
         is_one_of(step, WAITS) || is_request(step, arguments) || starts_a_run(step, call) || publishes_state(call);
-    (!is_wait && call.args.first().and_then(as_ident) == Some(handle)).then_some(step)
+    let takes_handle = call.args.first().and_then(as_ident) == Some(handle);
+    if takes_handle && !is_wait { Some(step) } else { None }
 }
 
 /// Returns whether the callee is `request::<M>`. A step may have that name, but cannot have a type parameter.
@@ -47,7 +48,9 @@ pub(super) fn publishes_state(call: &ExprCall) -> bool {
 /// A user's step may have the newer name of a built-in call, but a step has no generic arguments.
 fn is_built_in(call: &ExprCall, name: &str, former: &str) -> bool {
     let last = as_path(plain(&call.func)).and_then(|path| path.segments.last());
-    last.is_some_and(|last| last.ident == former || last.ident == name && !last.arguments.is_none())
+    let Some(last) = last else { return false };
+    let has_newer_name = last.ident == name && !last.arguments.is_none();
+    last.ident == former || has_newer_name
 }
 
 /// Spells each `continue_as_new(cx, saga(..))` as `continue_as_new::<>(..)`, which means the same to the compiler.
@@ -74,7 +77,10 @@ pub(super) fn disambiguate_turns(body: &mut syn::Block, saga: &syn::Ident) {
 /// Like [`called`], but only for calls of steps and parts.
 pub(crate) fn step_called<'a>(wait: &'a ExprAwait, handle: &syn::Ident) -> Option<(&'a syn::Path, &'a ExprCall)> {
     let step = answers_with_a_result(wait, handle)?;
-    called(wait).filter(|_| step != "undo" && step != "child")
+    if step == "undo" || step == "child" {
+        return None;
+    }
+    called(wait)
 }
 
 /// Returns whether a closure uses the handle, as in `try_join_all(ids.iter().map(|id| reserve(cx, *id)))`.
@@ -142,7 +148,8 @@ pub(super) fn is_handle(argument: Option<&Expr>, handle: &str) -> bool {
 pub(super) fn result_variant(function: &Expr) -> Option<bool> {
     let mut names = as_path(plain(function))?.segments.iter().rev().map(|segment| &segment.ident);
     let variant = names.next().filter(|variant| is_one_of(variant, &["Ok", "Err"]))?;
-    names.next().is_none_or(|parent| parent == "Result").then(|| variant == "Ok")
+    let is_of_result = names.next().is_none_or(|parent| parent == "Result");
+    if is_of_result { Some(variant == "Ok") } else { None }
 }
 
 /// Returns the version in `since(cx, 2).await`.

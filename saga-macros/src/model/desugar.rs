@@ -66,7 +66,8 @@ impl VisitMut for Desugarer<'_> {
         let is_recorded = self.records_failures && self.is_compound(expr);
         visit_mut::visit_expr_mut(self, expr);
         if is_recorded {
-            let (krate, handle) = (krate_span(self.krate, expr.span()), self.handle);
+            let krate = krate_span(self.krate, expr.span());
+            let handle = self.handle;
             *expr = parse_quote_spanned!(expr.span()=> #krate::__private::Compound::begin(#handle).end(#expr));
             self.changed = true;
         }
@@ -78,7 +79,8 @@ impl VisitMut for Desugarer<'_> {
             && is_named(&call.func, &["undo"])
             && self.unnamed_undos.contains(&place_of(&call.func.to_token_stream()))
         {
-            let (evidence, at) = (&call.args[1], call.args[1].span());
+            let evidence = &call.args[1];
+            let at = call.args[1].span();
             let krate = krate_span(self.krate, at);
             call.args[1] = parse_quote_spanned!(at=> #krate::__private::generated::Undone(#evidence).checked());
             self.changed = true;

@@ -289,7 +289,9 @@ impl Graph {
             match next.iter_mut().find(|edge| edge.to == to) {
                 Some(edge) => {
                     edge.settles.retain(|settle| settles.contains(settle));
-                    edge.guard.take_if(|own| Some(*own) != guard);
+                    if edge.guard != guard {
+                        edge.guard = None;
+                    }
                     if edge.on != on {
                         edge.on = On::Any;
                     }
@@ -361,7 +363,8 @@ impl Graph {
 
     /// Adds the node that starts the `after_undo` saga. It follows node 0, because an unwind can begin anywhere.
     pub(crate) fn add_after_undo(&mut self, start_detached: &Path, saga: &Path) {
-        let (path, child) = (self.path(start_detached), Some(self.path(saga)));
+        let path = self.path(start_detached);
+        let child = Some(self.path(saga));
         let site = Site { path, child, bounded: true, ..Site::default() };
         let from = Exit { label: "after an undo".to_owned(), ..Exit::new(0, On::Any) };
         self.place(Kind::Site(site), quote::ToTokens::to_token_stream(saga), vec![from]);

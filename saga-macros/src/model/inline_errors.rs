@@ -33,7 +33,8 @@ impl InlineErrors {
     }
 
     fn record<T>(&mut self, expression: &T, tokens: impl ToTokens, message: impl std::fmt::Display, keep: bool) {
-        let (address, error) = (ptr::from_ref(expression).addr(), syn::Error::new_spanned(tokens, message));
+        let address = ptr::from_ref(expression).addr();
+        let error = syn::Error::new_spanned(tokens, message);
         self.0.push(InlineError { address, error, keep });
     }
 

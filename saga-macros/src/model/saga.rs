@@ -94,7 +94,8 @@ impl SagaModel {
 
     /// Builds the model of a part. Its inputs and result are not journaled, so they may have any type.
     pub(crate) fn of_part(item: FunctionItem, settings: Settings, errors: &mut Errors) -> SagaModel {
-        let (krate, signature) = (krate(&settings), &item.signature);
+        let krate = krate(&settings);
+        let signature = &item.signature;
         let handle = signature.inputs.first().and_then(handle);
 
         let result = match &signature.output {
@@ -209,7 +210,8 @@ impl SagaModel {
     }
 
     fn walk(&mut self, mut body: Block, handle: &Ident, errors: &mut Errors) {
-        let (parts, name) = (self.parts().to_vec(), handle.to_string());
+        let parts = self.parts().to_vec();
+        let name = handle.to_string();
         super::calls::disambiguate_turns(&mut body, &self.item.signature.ident);
         let was_hoisted = hoist_awaits(&mut body, &name);
         let context = Context {

@@ -11,12 +11,15 @@ const WRITERS: &[&str] = &["borrow_mut", "lock", "replace", "set", "store", "swa
 
 /// Returns the variable that the call changes, provided that its receiver has one of these types.
 pub(super) fn written_by(call: &ExprMethodCall) -> Option<&Ident> {
-    root(&call.receiver).filter(|_| is_one_of(&call.method, WRITERS) || call.method.to_string().starts_with("fetch_"))
+    let variable = root(&call.receiver)?;
+    let writes = is_one_of(&call.method, WRITERS) || call.method.to_string().starts_with("fetch_");
+    if writes { Some(variable) } else { None }
 }
 
 /// Returns a statement that never runs, and warns if `place` has one of these types.
 pub(super) fn probe(krate: &Path, place: &Expr) -> Stmt {
-    let (at, krate) = (place.span(), krate_span(krate, place.span()));
+    let at = place.span();
+    let krate = krate_span(krate, place.span());
     parse_quote_spanned! {at=>
         #[allow(unused_imports, clippy::all)]
         if false {

@@ -30,7 +30,8 @@ const EAGER: &[&str] = &[
 ];
 
 pub(super) fn may_return_a_closure(block: &Block, handle: &str) -> bool {
-    let (nodes, mut finder) = (Nodes::in_block(block), Finder { handle, holders: Vec::new() });
+    let nodes = Nodes::in_block(block);
+    let mut finder = Finder { handle, holders: Vec::new() };
     for local in &nodes.locals {
         if local.init.as_ref().is_some_and(|init| finder.holds(&init.expr)) {
             finder.holders.extend(bindings::names(&local.pat));

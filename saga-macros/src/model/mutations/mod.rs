@@ -26,7 +26,8 @@ pub(super) fn add_probes(body: &mut Block, context: super::walk::Context<'_>, ha
     if file.is_some_and(|file| file.text.contains("allow(unfulfilled_lint_expectations")) {
         return false;
     }
-    let (krate, ends_the_run) = (context.krate, !context.is_part);
+    let krate = context.krate;
+    let ends_the_run = !context.is_part;
     let mut prober = Prober {
         krate,
         handle,
@@ -145,7 +146,9 @@ impl Prober<'_> {
     }
 
     fn mark_revocable(&mut self) {
-        self.copy.iter_mut().for_each(|copy| copy.revocable = copy.receivers.len());
+        if let Some(copy) = &mut self.copy {
+            copy.revocable = copy.receivers.len();
+        }
     }
 
     fn replace(&mut self, receiver: &mut Expr, gets_evidence: bool) {
@@ -183,14 +186,17 @@ impl Prober<'_> {
         let mut block = block.clone();
         self.copy = Some(BlockCopy { outer, ..BlockCopy::default() });
         self.visit_block_mut(&mut block);
-        let stores_evidence = |copy: &BlockCopy| copy.receivers.iter().any(|it| it.gets_evidence);
-        if is_race && self.copy.as_ref().is_some_and(stores_evidence)
-            || !matches!(tail_expr(&block), Some(Expr::Call(end)) if result_variant(&end.func) == Some(true))
-        {
+        let stores_evidence = |copy: &BlockCopy| copy.receivers.iter().any(|receiver| receiver.gets_evidence);
+        let race_stores_evidence = is_race && self.copy.as_ref().is_some_and(stores_evidence);
+        let ends_with_ok =
+            matches!(tail_expr(&block), Some(Expr::Call(end)) if result_variant(&end.func) == Some(true));
+        if race_stores_evidence || !ends_with_ok {
             self.mark_revocable();
         }
         let copy = self.copy.take().filter(|copy| copy.has_called_a_step && copy.revocable > 0)?;
-        let (krate, handle, macro_targets) = (self.krate, self.handle, &copy.macro_targets);
+        let krate = self.krate;
+        let handle = self.handle;
+        let macro_targets = &copy.macro_targets;
         let support = quote!(#krate::__private::generated);
         let places = copy.receivers.iter().map(|receiver| &receiver.place);
         let names = copy.receivers.iter().map(|receiver| &receiver.stand_in);
@@ -218,21 +224,27 @@ impl Prober<'_> {
 
     fn invocation(&mut self, mac: &mut Macro, is_propagated: bool) {
         let Some(Ok(mut branches)) = Branches::of(mac, &self.handle.to_string()) else { return self.other_macro(mac) };
+        let is_race = branches.race(mac);
         // The losers of `first!` are undone even if it returns `Ok`.
-        let (is_race, is_propagated) = (branches.race(mac), is_propagated && !is_first(mac));
+        let is_propagated = is_propagated && !is_first(mac);
+        let outer = self.variables.len();
         // Inside a branch, `?` leaves only the branch, so `ends_the_run` is false until it is restored below.
-        let (outer, ends_the_run) = (self.variables.len(), std::mem::take(&mut self.ends_the_run));
+        let ends_the_run = std::mem::take(&mut self.ends_the_run);
         let may_be_undone = self.copy.is_none() && (is_race || is_block(mac));
         // If the macro's error ends the run, no later code can read a changed variable.
         let is_checked = may_be_undone && !(is_propagated && ends_the_run);
+        let checks_cells = may_be_undone && (is_checked || is_race);
         if let Branches::All { item, items, .. } = &branches {
             self.bind_to(item, items);
         }
         for block in branches.blocks_mut() {
-            let probe = is_checked.then(|| self.probe(block, outer, is_race)).flatten();
-            let (mut probes, earlier_cells, earlier_steps) = (Vec::from_iter(probe), self.cells.len(), self.steps);
+            let probe = if is_checked { self.probe(block, outer, is_race) } else { None };
+            let mut probes = Vec::from_iter(probe);
+            let earlier_cells = self.cells.len();
+            let earlier_steps = self.steps;
             self.visit_block_mut(block);
-            if may_be_undone && (is_checked || is_race) && self.steps > earlier_steps {
+            let calls_a_step = self.steps > earlier_steps;
+            if checks_cells && calls_a_step {
                 let written = self.cells.drain(earlier_cells..).filter(|(position, _)| *position < outer);
                 probes.extend(written.map(|(_, place)| cells::probe(self.krate, &place)));
             }
@@ -252,7 +264,9 @@ impl Prober<'_> {
             && let Ok(mut arguments) = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated)
         {
             arguments.iter_mut().for_each(|argument| self.visit_expr_mut(argument));
-            if let Some(target) = arguments.first_mut().filter(|_| ends_in(&mac.path, &["write", "writeln"])) {
+            if ends_in(&mac.path, &["write", "writeln"])
+                && let Some(target) = arguments.first_mut()
+            {
                 self.replace(target, false);
             }
             mac.tokens = arguments.into_token_stream();
@@ -264,7 +278,10 @@ impl Prober<'_> {
         {
             let mut target = first.clone();
             self.replace(&mut target, false);
-            self.copy.iter_mut().filter(|_| target != *first).for_each(|copy| copy.macro_targets.push(target.clone()));
+            let is_replaced = target != *first;
+            if is_replaced && let Some(copy) = &mut self.copy {
+                copy.macro_targets.push(target);
+            }
         }
         if flow_effect(mac) != FlowEffect::Nothing {
             self.mark_revocable();
@@ -322,7 +339,9 @@ impl VisitMut for Prober<'_> {
                     prober.visit_expr_mut(&mut choice.cond);
                     prober.visit_block_mut(&mut choice.then_branch);
                 });
-                choice.else_branch.iter_mut().for_each(|(_, otherwise)| self.visit_expr_mut(otherwise));
+                if let Some((_, otherwise)) = &mut choice.else_branch {
+                    self.visit_expr_mut(otherwise);
+                }
             }
             Expr::While(each) => self.scoped(|prober| prober.visit_expr_while_mut(each)),
             _ => visit_mut::visit_expr_mut(self, expr),
@@ -355,7 +374,9 @@ impl VisitMut for Prober<'_> {
             Expr::Await(wait) => {
                 let is_step = answers_with_a_result(wait, self.handle).is_some();
                 self.steps += usize::from(is_step);
-                self.copy.iter_mut().for_each(|copy| copy.has_called_a_step |= is_step);
+                if let Some(copy) = &mut self.copy {
+                    copy.has_called_a_step |= is_step;
+                }
                 self.mark_revocable();
             }
             Expr::ForLoop(syn::ExprForLoop { body, .. }) | Expr::Loop(syn::ExprLoop { body, .. })

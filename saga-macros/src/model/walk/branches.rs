@@ -61,7 +61,8 @@ impl Walk<'_> {
 
     /// Walks the blocks of `first!`. They share one end node, because only the winner's effects remain.
     fn first_of(&mut self, blocks: &[Block], fork: usize) -> (Outcome, Holds) {
-        let (mut ended, mut winner) = (Outcome::default(), Holds::Nothing);
+        let mut ended = Outcome::default();
+        let mut winner = Holds::Nothing;
         for block in blocks {
             if let Some(Stmt::Expr(Expr::Return(last), _)) = block.stmts.last()
                 && matches!(last.expr.as_deref(), Some(Expr::Call(value)) if result_variant(&value.func) == Some(true))
@@ -81,7 +82,8 @@ impl Walk<'_> {
 
     /// Walks the branches of `join!`, `all!` or a per-item `first!`, which start at the node `fork`.
     fn concurrent(&mut self, branches: &Branches, fork: usize) -> (Outcome, Holds) {
-        let (mut failed, mut values) = (Frontier::new(), Vec::new());
+        let mut failed = Frontier::new();
+        let mut values = Vec::new();
         let (ok, holds) = match branches {
             Branches::Join(blocks) => {
                 let results = blocks.iter().filter(|block| returned_result(block).is_some()).count();
@@ -99,7 +101,8 @@ impl Walk<'_> {
                 (ok, Holds::Tuple(values))
             }
             Branches::All { branch, item, items, .. } => {
-                let (runs_at_least_once, list) = (self.is_non_empty(items), self.held(items));
+                let runs_at_least_once = self.is_non_empty(items);
+                let list = self.held(items);
                 self.needs_precise |= runs_at_least_once;
                 let may_be_empty = !runs_at_least_once || self.reading == Reading::Recorded;
                 // With an empty list, control passes from the fork straight to the end of the branch.

@@ -126,7 +126,8 @@ impl Walk<'_> {
             );
             value = Outcome::unknown(vec![exit(branch)]);
         }
-        let (mut outcome, holds) = (Outcome::default(), self.held(&match_expr.expr));
+        let mut outcome = Outcome::default();
+        let holds = self.held(&match_expr.expr);
         for (index, arm) in match_expr.arms.iter().enumerate() {
             let (mut taken, _) = split_by_pattern(value.clone(), split_guard(&arm.pat).0);
             if leaves {
@@ -149,13 +150,16 @@ impl Walk<'_> {
 
     /// Walks a `match` on a tuple. Each case says which elements are `Ok` and which are `Err`, where that is known.
     fn match_on_tuple(&mut self, match_expr: &ExprMatch, mut cases: Vec<(Vec<Option<bool>>, Frontier)>) -> Outcome {
-        let (mut outcome, holds) = (Outcome::default(), self.held(&match_expr.expr));
+        let mut outcome = Outcome::default();
+        let holds = self.held(&match_expr.expr);
         for (index, arm) in match_expr.arms.iter().enumerate() {
             let conditional = conditional::cfg(&arm.attrs).is_some();
             let mut taken = Frontier::new();
             for (sides, from) in &mut cases {
                 let fit = fit(&arm.pat, sides);
-                taken.extend(fit.may.then(|| from.clone()).into_iter().flatten());
+                if fit.may {
+                    taken.extend(from.clone());
+                }
                 if fit.must && !conditional {
                     from.clear();
                 }
@@ -184,7 +188,9 @@ impl Walk<'_> {
             let (_, Some(guard)) = split_guard(&arm.pat) else { return (walk.expr(&arm.body, taken), None) };
             walk.conditions += 1;
             let (yes, no) = walk.condition(guard, taken);
-            (walk.expr(&arm.body, yes), Awaits::found_by(|awaits| awaits.visit_expr(guard)).then_some(no))
+            let body = walk.expr(&arm.body, yes);
+            let guard_awaits = Awaits::found_by(|awaits| awaits.visit_expr(guard));
+            if guard_awaits { (body, Some(no)) } else { (body, None) }
         })
     }
 
@@ -331,7 +337,8 @@ impl Walk<'_> {
 fn exit_through(frontier: &Frontier, node: usize) -> Exit {
     let mut settles = frontier.first().map(|first| first.settles.clone()).unwrap_or_default();
     settles.retain(|settle| frontier.iter().all(|exit| exit.settles.contains(settle)));
-    let guard = frontier.iter().map(|exit| exit.guard).reduce(|one, other| one.filter(|_| one == other)).flatten();
+    let first_guard = frontier.first().and_then(|first| first.guard);
+    let guard = if frontier.iter().all(|exit| exit.guard == first_guard) { first_guard } else { None };
     Exit { settles, guard, ..exit(node) }
 }
 

@@ -335,7 +335,8 @@ impl Walk<'_> {
     }
 
     fn returned_by(&self, call: &ExprMethodCall) -> Holds {
-        let (receiver, method) = (self.held(&call.receiver), call.method.to_string());
+        let receiver = self.held(&call.receiver);
+        let method = call.method.to_string();
         let argument = call.args.to_token_stream().to_string().replace(' ', "");
         let keeps_ok =
             method == "flatten" || method == "filter_map" && (argument == "Result::ok" || argument.ends_with(".ok()"));
@@ -488,7 +489,8 @@ impl Walk<'_> {
     /// Returns the effects in `list` that a completed loop settles: those settled on every path from `head` to `end`.
     pub(super) fn drained(&self, list: &Holds, head: usize, end: usize) -> Vec<Settle> {
         let is_settled_on_every_path = |settle: &Settle| {
-            let (mut pending, mut seen) = (vec![head], vec![head]);
+            let mut pending = vec![head];
+            let mut seen = vec![head];
             while let Some(node) = pending.pop() {
                 let unsettled = self.graph.nodes[node]
                     .next

@@ -99,7 +99,8 @@ impl Walk<'_> {
 
     pub(super) fn expr(&mut self, expr: &Expr, from: Frontier) -> Outcome {
         let skipped = conditional::of_expr(expr).map(|_| from.clone());
-        let (first_value, first) = (self.values.len(), self.graph.nodes.len());
+        let first_value = self.values.len();
+        let first = self.graph.nodes.len();
         let is_loop = matches!(expr, Expr::Loop(_) | Expr::While(_) | Expr::ForLoop(_));
         if is_loop || matches!(expr, Expr::If(_) | Expr::Match(_) | Expr::Break(_) | Expr::Continue(_)) {
             self.conditions += 1;

@@ -27,7 +27,8 @@ impl Walk<'_> {
         }
         self.needs_precise |= ends_in(&mac.path, &["matches"])
             && self.known.results.keys().any(|name| mentions(mac.tokens.clone(), name));
-        let (recorded, checked) = (flow_effect(mac), checked_flow_effect(&self.context.signature.ident, mac));
+        let recorded = flow_effect(mac);
+        let checked = checked_flow_effect(&self.context.signature.ident, mac);
         self.has_refined_macros |= recorded != checked;
         match if self.refines_macros { checked } else { recorded } {
             FlowEffect::Nothing => from,

@@ -155,19 +155,28 @@ impl<'a> Walk<'a> {
         walk.function_body(body);
         let needs_second = walk.needs_precise || walk.has_refined_macros;
         let Walk { graph, inline_errors, needs_precise, needs_desugaring, has_syntax_error, .. } = walk;
-        let read_again = || {
-            // The first walk has already reported any errors.
-            let mut errors = Errors::default();
+        let mut precise = None;
+        if needs_second {
             // If this walk only refines macros, keep the recorded reading, so that the order rules get no stricter.
             let reading = if needs_precise { Reading::Precise } else { Reading::Recorded };
-            let mut walk = Walk::new(reading, context, body, &mut errors);
-            walk.refines_macros = true;
-            walk.graph.paths.clone_from(&graph.paths);
-            walk.function_body(body);
-            Some(walk.graph).filter(|graph| graph.nodes.len() <= MAX_NODES)
-        };
-        let precise = needs_second.then(read_again).flatten().filter(|precise| !precise.has_same_structure(&graph));
+            precise = Walk::read_again(reading, context, body, &graph);
+        }
         Walked { graph, precise, inline_errors, needs_desugaring, has_syntax_error }
+    }
+
+    /// Walks the body a second time. Returns `None` if the graph is too large to check, or adds nothing to `recorded`.
+    fn read_again(reading: Reading, context: Context<'_>, body: &Block, recorded: &Graph) -> Option<Graph> {
+        // The first walk has already reported any errors.
+        let mut errors = Errors::default();
+        let mut walk = Walk::new(reading, context, body, &mut errors);
+        walk.refines_macros = true;
+        walk.graph.paths.clone_from(&recorded.paths);
+        walk.function_body(body);
+        let graph = walk.graph;
+        if graph.nodes.len() > MAX_NODES || graph.has_same_structure(recorded) {
+            return None;
+        }
+        Some(graph)
     }
 
     fn new(reading: Reading, context: Context<'a>, body: &Block, errors: &'a mut Errors) -> Walk<'a> {
@@ -182,7 +191,7 @@ impl<'a> Walk<'a> {
             let syn::Pat::Ident(name) = &*input.pat else { return None };
             let is_unchanged =
                 tracks_evidence && name.mutability.is_none() && !rebound.contains(&name.ident.to_string());
-            is_unchanged.then(|| name.ident.clone())
+            if is_unchanged { Some(name.ident.clone()) } else { None }
         };
         let mut walk = Walk {
             context,
@@ -238,8 +247,10 @@ impl<'a> Walk<'a> {
             if !holds.settles().is_empty() && has(&["undo"]) {
                 // Undoing a step that consumes this parameter also undoes the parameter's effect.
                 walk.needs_precise = true;
-                let names = bindings::names(&input.pat).into_iter().filter(|_| reading == Reading::Precise);
-                walk.known.evidence.extend(names.map(|name| (name, vec![None])));
+                if reading == Reading::Precise {
+                    let names = bindings::names(&input.pat).into_iter();
+                    walk.known.evidence.extend(names.map(|name| (name, vec![None])));
+                }
             }
             if let (syn::Pat::Ident(name), Some([step])) = (&*input.pat, arguments(&input.ty, "Done").as_deref())
                 && !rebound.contains(&name.ident.to_string())

@@ -18,7 +18,8 @@ fn assigns(expr: &Expr, name: &Ident) -> bool {
 impl Walk<'_> {
     /// Splits the frontier by the side of a tracked `mut` variable. Returns `None` for any other variable.
     pub(super) fn reassigned_variable(&self, name: &Ident, from: &Frontier) -> Option<Outcome> {
-        let (variable, mut outcome) = (self.known.reassigned.get(name)?, Outcome::default());
+        let variable = self.known.reassigned.get(name)?;
+        let mut outcome = Outcome::default();
         for exit in from {
             outcome.join(match self.graph.sides_at(exit).get(variable) {
                 Some(side) => Outcome::on(*side, vec![exit.clone()]),
@@ -30,7 +31,8 @@ impl Walk<'_> {
 
     /// Walks an assignment to a tracked `mut` variable. Returns `None` for any other assignment.
     pub(super) fn assignment(&mut self, assign: &syn::ExprAssign, from: &Frontier) -> Option<Outcome> {
-        let (variable, mut after) = (*self.known.reassigned.get(as_ident(&assign.left)?)?, Frontier::new());
+        let variable = *self.known.reassigned.get(as_ident(&assign.left)?)?;
+        let mut after = Frontier::new();
         for (side, mut exits) in self.expr(&assign.right, from.clone()).by_side() {
             exits.iter_mut().for_each(|exit| exit.assigned.extend(side.map(|side| (variable, side))));
             after.extend(exits);

@@ -212,11 +212,16 @@ impl Walk<'_> {
         let Some(cases) = self.cases(value, &from) else {
             return split_by_pattern(self.expr(value, from), pat);
         };
-        let (mut matched, mut rest) = (Frontier::new(), Frontier::new());
+        let mut matched = Frontier::new();
+        let mut rest = Frontier::new();
         for (sides, from) in cases {
             let fit = fit(pat, &sides);
-            matched.extend(fit.may.then(|| from.clone()).into_iter().flatten());
-            rest.extend((!fit.must).then_some(from).into_iter().flatten());
+            if fit.may {
+                matched.extend(from.clone());
+            }
+            if !fit.must {
+                rest.extend(from);
+            }
         }
         (matched, rest)
     }

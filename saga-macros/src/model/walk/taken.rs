@@ -19,8 +19,12 @@ type Flow = (Option<Vec<String>>, Expr);
 
 /// Returns the [`place_of`] of the method name in each such call.
 pub(super) fn handed_on(body: &Block, Context { handle, is_part, .. }: Context<'_>) -> Vec<String> {
-    let (mut flows, mut passed, mut calls) = (flows(body, handle), Vec::new(), Vec::new());
-    flows.extend(tail_expr(body).filter(|_| is_part).map(|value| (None, value.clone())));
+    let mut flows = flows(body, handle);
+    let mut passed = Vec::new();
+    let mut calls = Vec::new();
+    if is_part && let Some(returned) = tail_expr(body) {
+        flows.push((None, returned.clone()));
+    }
     flows.retain(|(_, value)| !matches!(value, Expr::Reference(_) | Expr::Unary(_)) && !mentions(value, "into_inner"));
     // A path that returns does not reach the `continue_as_new` below it.
     flows.extend(Nodes::in_block(body).exprs.into_iter().filter_map(returning).map(|path| (None, path)));
@@ -45,7 +49,10 @@ fn returning(expr: &Expr) -> Option<Expr> {
     match expr {
         Expr::Return(_) => Some(expr.clone()),
         Expr::Block(syn::ExprBlock { block, .. }) | Expr::If(syn::ExprIf { then_branch: block, .. }) => {
-            matches!(block.stmts.last()?, syn::Stmt::Expr(Expr::Return(_), _)).then(|| syn::parse_quote!(#block))
+            match block.stmts.last()? {
+                syn::Stmt::Expr(Expr::Return(_), _) => Some(syn::parse_quote!(#block)),
+                _ => None,
+            }
         }
         _ => None,
     }

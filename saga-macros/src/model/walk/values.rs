@@ -98,7 +98,8 @@ impl Walk<'_> {
             if step.is_some_and(|(step, _)| !ends_in(step, &["child"]) && !is_among(step, self.context.parts)) {
                 self.known.done.insert(name.clone());
             } else if let Some((part, _)) = step.filter(|(part, _)| is_among(part, self.context.parts)) {
-                let (krate, part) = (self.context.krate, without_arguments(part));
+                let krate = self.context.krate;
+                let part = without_arguments(part);
                 let is_evidence = quote::quote!(<#part as #krate::__private::Part>::RETURNS_EVIDENCE);
                 self.known.maybe_done.insert(name.clone(), is_evidence);
             }
@@ -166,7 +167,8 @@ impl Walk<'_> {
 /// Splits an outcome into the exits that may match the pattern and those that may fail to match it.
 pub(super) fn split_by_pattern(value: Outcome, pat: &Pat) -> (Frontier, Frontier) {
     let cover = cover(pat);
-    let (mut matched, mut rest) = (value.other.clone(), value.other);
+    let mut matched = value.other.clone();
+    let mut rest = value.other;
     for (exits, may_match, must_match) in [(value.ok, cover.ok, cover.all_ok), (value.err, cover.err, cover.all_err)] {
         if may_match {
             matched.extend(exits.iter().cloned());
