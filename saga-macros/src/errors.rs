@@ -90,8 +90,11 @@ impl Errors {
 
     /// Generates one constant for all assertions, so that a wrong value fails only the first of them.
     fn assertion_constant(&self) -> Option<TokenStream> {
-        let (item, levels, assertions) =
-            (self.item.as_ref().filter(|_| !self.assertions.is_empty())?, &self.levels, &self.assertions);
+        let Errors { levels, assertions, .. } = self;
+        if assertions.is_empty() {
+            return None;
+        }
+        let item = self.item.as_ref()?;
         let constant = format_ident!("__{}__constants", item, span = Span::call_site());
         Some(quote! {
                 #(#levels)*
@@ -106,7 +109,8 @@ impl Errors {
 
     /// Warns if this constant expression is true.
     pub(crate) fn warn_if(&mut self, at: Span, condition: &TokenStream, warning: impl Borrow<Warning>) {
-        let (condition, warning) = (condition.clone(), warning.borrow().clone());
+        let condition = condition.clone();
+        let warning = warning.borrow().clone();
         if !self.is_allowed(warning.lint) {
             self.warnings.push(Conditional { at, condition, warning, is_of_flow: false });
         }
@@ -118,7 +122,8 @@ impl Errors {
         if self.is_allowed(warning.lint) {
             return;
         }
-        let (item, constant) = (&self.item, format_ident!("__WARNS_{}", self.warnings.len()));
+        let item = &self.item;
+        let constant = format_ident!("__WARNS_{}", self.warnings.len());
         self.flow_warnings
             .extend(quote!(#[allow(unused_parens, clippy::all)] impl #item { const #constant: bool = #condition; }));
         let condition = quote!(#item::#constant);
@@ -136,9 +141,15 @@ impl Errors {
     ///
     /// rustc prints the field's whole path, so the code is in a function of its own and not in a `const _`.
     fn warning_function(&self) -> Option<TokenStream> {
-        let (item, levels, attribute) = (self.item.as_ref()?, &self.levels, self.attribute);
-        let warnings = self.warnings.iter().filter(|it| !it.is_of_flow || self.has_flow_warnings.get());
-        let lints: BTreeSet<Ident> = warnings.clone().map(|it| format_ident!("{}", it.warning.lint.name())).collect();
+        let item = self.item.as_ref()?;
+        let levels = &self.levels;
+        let attribute = self.attribute;
+        let warnings = self.warnings.iter().filter(|entry| !entry.is_of_flow || self.has_flow_warnings.get());
+        let lints: BTreeSet<Ident> =
+            warnings.clone().map(|entry| format_ident!("{}", entry.warning.lint.name())).collect();
+        if lints.is_empty() {
+            return None;
+        }
         let uses = warnings.map(|Conditional { at, condition, warning, .. }| {
             let lint = Ident::new(warning.lint.name(), *at);
             let note = format!("\n{}\nhelp: to allow this, write `#[{attribute}(allow({lint}))]`", warning.text);
@@ -154,7 +165,7 @@ impl Errors {
         // A type can derive both `Signal` and `Failure`.
         let suffix = if attribute == "failure" { "_failure" } else { "" };
         let function = format_ident!("__{}{suffix}", item, span = Span::call_site());
-        (!lints.is_empty()).then(|| quote! {
+        Some(quote! {
             #(#levels)*
             #[allow(dead_code, nonstandard_style, unused_parens, clippy::all, clippy::pedantic, clippy::as_conversions)]
             fn #function() {

@@ -29,7 +29,8 @@ fn parse_and_expand(input: ParseStream<'_>) -> syn::Result<TokenStream> {
             "unknown time zone\nhelp: use an IANA name, such as \"Europe/Berlin\" or \"UTC\"",
         ));
     };
-    let (mut skipped, mut repeated) = (None, None);
+    let mut skipped = None;
+    let mut repeated = None;
     while input.parse::<Option<Token![,]>>()?.is_some() && !input.is_empty() {
         let (property, _, value): (Ident, Token![=], Ident) = (input.parse()?, input.parse()?, input.parse()?);
         let (chosen, values) = match property.to_string().as_str() {

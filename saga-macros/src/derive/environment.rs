@@ -33,7 +33,8 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     for (field, member) in data.fields.iter().zip(members(&data.fields)) {
         let own = (field.ty.clone(), quote!(&self.#member));
         let nested = nested(&field.attrs, errors).into_iter().map(|ty| {
-            let (bundle, field) = (&field.ty, quote!(&self.#member));
+            let bundle = &field.ty;
+            let field = quote!(&self.#member);
             let value = quote_spanned!(ty.span()=> <#bundle as #krate::Provides<#ty>>::provide(#field));
             (ty, value)
         });

@@ -80,8 +80,10 @@ impl FormSettings {
             Data::Union(_) => {}
         }
         let docs = docs.iter().map(|(path, doc)| quote!((#path, #doc)));
-        let (ask, two_people) = (option(self.ask.as_ref()), self.two_people);
-        let (remind, matching) = (option(self.remind.as_ref()), option(matching_field));
+        let ask = option(self.ask.as_ref());
+        let two_people = self.two_people;
+        let remind = option(self.remind.as_ref());
+        let matching = option(matching_field);
         quote! {
             const FORM: #krate::__private::SignalForm =
                 #krate::__private::SignalForm { ask: #ask, remind: #remind, two_people: #two_people, is_request: #is_request, matching: #matching, docs: &[#(#docs),*] };

@@ -394,7 +394,8 @@ pub(crate) fn unclassified(name: &proc_macro2::TokenStream) -> String {
 }
 
 pub(crate) fn no_such_field(property: &syn::Path, member: &syn::Member) -> String {
-    let (name, property) = (quote::ToTokens::to_token_stream(member), quote::ToTokens::to_token_stream(property));
+    let name = quote::ToTokens::to_token_stream(member);
+    let property = quote::ToTokens::to_token_stream(property);
     let holds = match property.to_string().as_str() {
         "reference" => "the remote service's identifier",
         "retry_after" => "the delay before the next attempt",

@@ -51,7 +51,8 @@ impl Constant {
         let mut require = |is_valid: TokenStream, message: String| {
             errors.at_if(self.expression.span(), &Condition::Later(quote!(!(#is_valid))), &message);
         };
-        let (number, longest) = (self.number(), Number::Now(LONGEST));
+        let number = self.number();
+        let longest = Number::Now(LONGEST);
         match self.takes {
             Takes::Duration => {
                 require(quote!(0 < #number && #number <= #longest), messages::duration_range(name, "1us"))

@@ -70,7 +70,8 @@ impl FunctionItem {
         let body = trees.pop_if(is_body);
         let parser = |input: ParseStream<'_>| {
             let attributes = Attributes::sort(input.call(Attribute::parse_outer)?);
-            let (visibility, mut signature) = (input.parse()?, input.parse()?);
+            let visibility = input.parse()?;
+            let mut signature = input.parse()?;
             Ungroup.visit_signature_mut(&mut signature);
             let mut rest: TokenStream = input.parse()?;
             rest.extend(body);

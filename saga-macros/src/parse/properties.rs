@@ -86,7 +86,8 @@ pub(crate) struct Keep {
 
 impl Keep {
     fn parse(input: ParseStream<'_>) -> syn::Result<Keep> {
-        let (step, has_condition) = (input.parse()?, input.parse::<Option<Token![if]>>()?.is_some());
+        let step = input.parse()?;
+        let has_condition = input.parse::<Option<Token![if]>>()?.is_some();
         Ok(Keep { step, conditions: if has_condition { alternatives(input)? } else { Vec::new() } })
     }
 }

@@ -35,7 +35,8 @@ const MAX_DEPTH: usize = 4;
 
 /// Returns the effect of a macro in the body of `function`.
 pub(crate) fn checked_flow_effect(function: &Ident, mac: &Macro) -> FlowEffect {
-    let (assumed, file) = (flow_effect(mac), super::around(function));
+    let assumed = flow_effect(mac);
+    let file = super::around(function);
     let Some(name) = last_ident(&mac.path) else { return assumed };
     let is_local = mac.path.segments.len() == 1 || mac.path.segments[0].ident == "crate";
     let definitions = Definitions(file.as_ref().filter(|_| is_local).map_or(&[], |file| &file.macros));

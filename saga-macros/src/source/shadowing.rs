@@ -78,7 +78,8 @@ pub(super) fn helpers(text: &str) -> Vec<String> {
 
 /// Parses a file, and returns the functions of the module that declares `item`.
 fn functions_beside(item: &FunctionItem, text: &str) -> Option<Vec<ItemFn>> {
-    let (name, file) = (&item.signature.ident, syn::parse_file(text).ok()?);
+    let name = &item.signature.ident;
+    let file = syn::parse_file(text).ok()?;
     // Versions share their name, so the body identifies the function.
     let body = without_spaces(&item.written_body);
     let is_the_item = |other: &ItemFn| other.sig.ident == *name && without_spaces(&other.block) == body;
