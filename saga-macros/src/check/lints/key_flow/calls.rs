@@ -1,7 +1,7 @@
 //! What the functions and methods of std and of well-known crates do with the keys that they receive.
 
 use super::value::{Shape, Value};
-use super::{KEYS, Reader, is_full_range};
+use super::{KEYS, Reader, Shortening, is_full_range};
 use crate::syntax::{as_path, last_ident, mentions, mentions_any};
 use proc_macro2::Span;
 use syn::spanned::Spanned;
@@ -132,7 +132,6 @@ impl Reader {
 
     pub(super) fn method_call(&mut self, call: &ExprMethodCall) -> Value {
         let method = call.method.to_string();
-        let at = call.method.span();
         let method = method.as_str();
         let first = call.args.first();
         if let (Expr::Array(array), "join" | "concat") = (&*call.receiver, method) {
@@ -150,17 +149,21 @@ impl Reader {
             return self.mapped(receiver, call);
         }
         let arguments = self.arguments(&call.args);
-        if (receiver.has(Shape::Text) || receiver.has(Shape::Parts))
-            && let Some(value) = self.shortened(&receiver, call, &arguments)
-        {
+        let can_be_shortened = receiver.has(Shape::Text) || receiver.has(Shape::Parts);
+        if can_be_shortened && let Some(value) = self.shortened(&receiver, call, &arguments) {
             return value;
         }
+        self.other_method(method, call, receiver, arguments)
+    }
+
+    /// Evaluates a method that does not create, map or shorten a key. An unknown method sends its keys.
+    fn other_method(&mut self, method: &str, call: &ExprMethodCall, receiver: Value, arguments: Vec<Value>) -> Value {
         match method {
             _ if receiver.is_hasher => {
                 self.hash(arguments, || call.span());
                 return Value { is_hasher: method == "chain_update", ..Value::default() };
             }
-            "hash" if !receiver.keys.is_empty() => self.hash(vec![receiver], || at),
+            "hash" if !receiver.keys.is_empty() => self.hash(vec![receiver], || call.method.span()),
             "push_str" => self.append(&call.receiver, Value::concat(arguments)),
             "insert_str" => {
                 self.store(&call.receiver, Value::any(arguments), |old, new| Value::any([old, new]).unbounded())
@@ -247,10 +250,12 @@ impl Reader {
             ("pop" | "remove", _) if is_split => (self.part(text, at), None),
             // Outside a loop, assume that this only removes a trailing separator.
             ("pop" | "remove", _) => {
-                match self.shortens_to.filter(|_| self.variable(&call.receiver) < Some(self.outside_the_loop)) {
-                    Some(kept) => (Value::default(), kept),
-                    None => return Some(Value::default()),
+                let Shortening::Repeated { kept } = self.shortening else { return Some(Value::default()) };
+                let is_declared_in_loop = self.variable(&call.receiver).is_some_and(|at| at >= self.outside_the_loop);
+                if is_declared_in_loop {
+                    return Some(Value::default());
                 }
+                (Value::default(), kept)
             }
             _ => return None,
         };
@@ -274,9 +279,9 @@ impl Reader {
     /// must still be reported, or it is inside a request, whose hash is taken to be a signature.
     fn hash(&mut self, arguments: Vec<Value>, at: impl FnOnce() -> Span) {
         let mut input = Value::any(arguments);
-        let all = input.keys.len();
+        let count_before = input.keys.len();
         input.keys.retain(|key| key.cut.is_some() || key.shape == Shape::Packed);
-        if input.keys.len() < all {
+        if input.keys.len() < count_before {
             self.sent.hashed.get_or_insert_with(at);
         }
         self.send(vec![input]);

@@ -9,6 +9,7 @@ pub(super) fn constant(file: &File, name: &Ident) -> Option<Expr> {
     syn::parse_str(definition.split_once('=')?.1).ok()
 }
 
+/// Returns the text after `prefix`, if the file contains it exactly once.
 fn after<'a>(file: &'a File, prefix: &str) -> Option<&'a str> {
     file.text.split_once(prefix).map(|(_, rest)| rest).filter(|rest| !rest.contains(prefix))
 }

@@ -17,10 +17,15 @@ impl Reader {
         let is_silent = MacroKind::of(mac).discards_arguments() || ends_in(&mac.path, ERRORS);
         let is_write = ends_in(&mac.path, &["write", "writeln"]);
         let mut holders = self.variables.iter().filter(|variable| !variable.value.keys.is_empty());
-        if is_silent || !is_write && !holders.any(|variable| uses(&mac.tokens, &variable.name)) {
+        if is_silent {
             return Value::default();
         }
-        if (is_write || ends_in(&mac.path, &["format", "format_args"]))
+        let is_relevant = is_write || holders.any(|variable| uses(&mac.tokens, &variable.name));
+        if !is_relevant {
+            return Value::default();
+        }
+        let has_format_string = is_write || ends_in(&mac.path, &["format", "format_args"]);
+        if has_format_string
             && let Ok(parts) = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated)
             && let parts = parts.iter().collect::<Vec<_>>()
             && let Some((target, [Expr::Lit(ExprLit { lit: Lit::Str(template), .. }), arguments @ ..])) =
@@ -99,8 +104,10 @@ impl Reader {
                     None => precision.parse().ok(),
                 }
             });
-            let value = match if name.is_empty() { unnamed.next() } else { position(name) } {
+            let index = if name.is_empty() { unnamed.next() } else { position(name) };
+            let value = match index {
                 Some(at) => values.get(at),
+                // The placeholder captures a variable, as in `{key}`.
                 None => self.position(name).map(|at| &self.variables[at].value),
             };
             let mut value = value.cloned().unwrap_or_default();

@@ -20,6 +20,7 @@ use syn::visit::{self, Visit};
 use syn::{BinOp, Block, Expr, Ident, Lit, Member, Pat, Path, Stmt};
 use value::{Cut, Shape, Value};
 
+/// The methods of a context that return a key.
 const KEYS: &[&str] = &["key", "key_in", "effect_key", "effect_key_in", "undo_key", "undo_key_in"];
 
 /// The maximum length of a long key without the step name: a UUID, a 32-bit call number, two colons and `:undo`.
@@ -66,6 +67,16 @@ struct Variable {
     constant: Option<Constant>,
 }
 
+/// How the innermost loop treats a `key.pop()` or a `key.remove(..)` in its body.
+#[derive(Clone, Copy, Default)]
+enum Shortening {
+    /// There is no loop, or it is not of a kind that shortens a string.
+    #[default]
+    No,
+    /// The loop may shorten the string. `kept` is the final length, if it is known.
+    Repeated { kept: Option<usize> },
+}
+
 /// Evaluates a body to abstract values, and collects the keys that it sends.
 #[derive(Default)]
 struct Reader {
@@ -74,9 +85,8 @@ struct Reader {
     long_key: usize,
     /// The variables in scope, the innermost last.
     variables: Vec<Variable>,
-    /// `Some` inside a loop that may shorten a string, with the final length if it is known.
-    shortens_to: Option<Option<usize>>,
-    /// The number of variables declared before that loop. Later variables are reinitialized in each iteration.
+    shortening: Shortening,
+    /// The number of variables declared before the innermost loop. Later ones are reinitialized in each iteration.
     outside_the_loop: usize,
     /// The source of IDs for the parts of split keys.
     counter: usize,
@@ -157,23 +167,9 @@ impl Reader {
                     })
                 }))
             }
-            Expr::ForLoop(loop_expr) => self.scoped(|reader| {
-                let items = reader.value(&loop_expr.expr);
-                reader.bind(&loop_expr.pat, items.unbounded());
-                reader.repeat(&loop_expr.body, matches!(*loop_expr.expr, Expr::Range(_)).then_some(None))
-            }),
-            Expr::While(loop_expr) => self.scoped(|reader| {
-                reader.value(&loop_expr.cond);
-                // `while key.len() > 35 { key.pop(); }` shortens the string to the number in its condition.
-                let shortens_to = match &*loop_expr.cond {
-                    Expr::Binary(test) if matches!(test.op, BinOp::Gt(_)) => Some(reader.number(&test.right)),
-                    Expr::Binary(test) if matches!(test.op, BinOp::Lt(_)) => Some(reader.number(&test.left)),
-                    Expr::Binary(_) => Some(None),
-                    _ => None,
-                };
-                reader.repeat(&loop_expr.body, shortens_to)
-            }),
-            Expr::Loop(loop_expr) => self.repeat(&loop_expr.body, Some(None)),
+            Expr::ForLoop(loop_expr) => self.scoped(|reader| reader.for_loop(loop_expr)),
+            Expr::While(loop_expr) => self.scoped(|reader| reader.while_loop(loop_expr)),
+            Expr::Loop(loop_expr) => self.repeat(&loop_expr.body, Shortening::Repeated { kept: None }),
             _ => {
                 visit::visit_expr(self, expr);
                 Value::default()
@@ -220,12 +216,35 @@ impl Reader {
         })
     }
 
-    /// Evaluates the body of a loop once. For `shortens_to`, see the field of that name.
-    fn repeat(&mut self, body: &Block, shortens_to: Option<Option<usize>>) -> Value {
-        let outer = std::mem::replace(&mut self.shortens_to, shortens_to);
-        let outside = std::mem::replace(&mut self.outside_the_loop, self.variables.len());
+    fn for_loop(&mut self, loop_expr: &syn::ExprForLoop) -> Value {
+        let items = self.value(&loop_expr.expr);
+        self.bind(&loop_expr.pat, items.unbounded());
+        let shortening = match *loop_expr.expr {
+            Expr::Range(_) => Shortening::Repeated { kept: None },
+            _ => Shortening::No,
+        };
+        self.repeat(&loop_expr.body, shortening)
+    }
+
+    fn while_loop(&mut self, loop_expr: &syn::ExprWhile) -> Value {
+        self.value(&loop_expr.cond);
+        let Expr::Binary(test) = &*loop_expr.cond else { return self.repeat(&loop_expr.body, Shortening::No) };
+        // `while key.len() > 35 { key.pop(); }` shortens the string to the number in its condition.
+        let kept = match test.op {
+            BinOp::Gt(_) => self.number(&test.right),
+            BinOp::Lt(_) => self.number(&test.left),
+            _ => None,
+        };
+        self.repeat(&loop_expr.body, Shortening::Repeated { kept })
+    }
+
+    /// Evaluates the body of a loop once.
+    fn repeat(&mut self, body: &Block, shortening: Shortening) -> Value {
+        let outer_shortening = std::mem::replace(&mut self.shortening, shortening);
+        let outer_variables = std::mem::replace(&mut self.outside_the_loop, self.variables.len());
         self.block(body);
-        (self.shortens_to, self.outside_the_loop) = (outer, outside);
+        self.shortening = outer_shortening;
+        self.outside_the_loop = outer_variables;
         Value::default()
     }
 
@@ -256,7 +275,8 @@ impl Reader {
         for ((pattern, _), (value, constant)) in pairs.into_iter().zip(values) {
             self.bind(pattern, value);
             if let (Pat::Ident(name), Some(variable)) = (pattern, self.variables.last_mut()) {
-                variable.constant = constant.filter(|_| name.mutability.is_none() && name.subpat.is_none());
+                let is_plain_binding = name.mutability.is_none() && name.subpat.is_none();
+                variable.constant = if is_plain_binding { constant } else { None };
             }
         }
     }
@@ -315,7 +335,9 @@ impl Reader {
     fn part(&mut self, mut value: Value, at: Span) -> Value {
         self.counter += 1;
         let cut = Cut { at, part: Some(self.counter) };
-        value.keys.iter_mut().filter(|key| key.shape == Shape::Parts).for_each(|key| key.cut = key.cut.or(Some(cut)));
+        for key in value.keys.iter_mut().filter(|key| key.shape == Shape::Parts) {
+            key.cut.get_or_insert(cut);
+        }
         Value::any([value]).reshaped(Shape::Parts, Shape::Text)
     }
 
@@ -337,7 +359,7 @@ impl Reader {
                 Some(at) => self.variables[at].constant.clone(),
                 None => {
                     let is_item = path.path.segments.last()?.ident.to_string().starts_with(char::is_uppercase);
-                    (is_item && path.qself.is_none()).then(|| Constant::Path(path.path.clone()))
+                    if is_item && path.qself.is_none() { Some(Constant::Path(path.path.clone())) } else { None }
                 }
             },
             Expr::Group(inner) => self.constant(&inner.expr),
@@ -373,8 +395,12 @@ impl Reader {
     fn kept_by(&self, range: &Expr) -> Option<usize> {
         let Expr::Range(range) = range else { return None };
         let is_from_start = range.start.as_ref().is_none_or(|start| self.number(start) == Some(0));
-        let last = usize::from(matches!(range.limits, syn::RangeLimits::Closed(_)));
-        self.number(range.end.as_ref().filter(|_| is_from_start)?)?.checked_add(last)
+        if !is_from_start {
+            return None;
+        }
+        let end = self.number(range.end.as_ref()?)?;
+        let is_inclusive = matches!(range.limits, syn::RangeLimits::Closed(_));
+        end.checked_add(usize::from(is_inclusive))
     }
 
     /// Evaluates a call of one of [`KEYS`].

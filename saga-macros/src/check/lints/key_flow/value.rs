@@ -122,8 +122,10 @@ impl Value {
         let is_prose = literals.contains(' ') && !literals.contains(['"', '=']);
         let mut text = Value { len: Some(0), ..Value::default() };
         for mut value in values {
-            value.keys.iter_mut().for_each(|key| key.is_in_prose |= is_prose);
-            value.keys.iter_mut().for_each(|key| key.end = sum(text.len, key.end));
+            for key in &mut value.keys {
+                key.is_in_prose |= is_prose;
+                key.end = sum(text.len, key.end);
+            }
             text.keys.append(&mut value.keys);
             text.len = sum(text.len, value.len);
         }
