@@ -3,7 +3,7 @@
 use super::amounts;
 use super::lints::key_flow::Sent;
 use super::lints::key_usage::{self, Key};
-use super::lints::{companions, shortened_keys, varying};
+use super::lints::{companions, shortened_keys, transactions, varying};
 use crate::constant::{Condition, Number};
 use crate::errors::Errors;
 use crate::messages;
@@ -12,6 +12,7 @@ use crate::parse::Settings;
 use crate::syntax::mentions;
 use proc_macro2::{Span, TokenStream, TokenTree};
 use quote::quote;
+use syn::Ident;
 use syn::spanned::Spanned;
 
 pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
@@ -23,9 +24,8 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     let name = &step.item.signature.ident;
     let settings = &step.settings;
     timing(settings, errors);
-    if let Some(itself) =
-        settings.requirements("requires").into_iter().flatten().flatten().find(|path| path.is_ident(name))
-    {
+    let mut required_steps = settings.requirements("requires").into_iter().flatten().flatten();
+    if let Some(itself) = required_steps.find(|path| path.is_ident(name)) {
         errors.at(itself, messages::requires_itself(name));
     }
     if let Some(itself) = settings.path("wraps").filter(|path| path.is_ident(name)) {
@@ -64,7 +64,7 @@ fn transaction(step: &StepModel, errors: &mut Errors) {
         errors.warn(transaction.pat.span(), messages::TRANSACTION_UNUSED);
     } else if let Some(name) = names.first()
         && let Ok(body) = syn::parse2::<syn::Block>(step.item.body.clone())
-        && let Some(at) = key_usage::effect_outside_transaction(&body, name)
+        && let Some(at) = transactions::effect_outside_transaction(&body, name)
     {
         errors.warn(at, messages::NOT_ROLLED_BACK);
     }
@@ -108,6 +108,7 @@ fn signature(step: &StepModel, errors: &mut Errors) {
     }
 }
 
+/// Checks that the step declares one class of reversibility, and that its inputs and other properties fit that class.
 fn reversibility(step: &StepModel, errors: &mut Errors) {
     let settings = &step.settings;
     const CLASSES: [&str; 4] = ["compensable", "irreversible", "no_undo", "read_only"];
@@ -121,19 +122,7 @@ fn reversibility(step: &StepModel, errors: &mut Errors) {
         [first, others @ ..] => others.iter().for_each(|other| errors.at(other, messages::contradiction(first, other))),
         [] => {}
     }
-    let consumed = step.inputs.iter().find(|input| matches!(input.passed, Passed::Evidence(Evidence::Consumed)));
-    // A `no_undo` step may consume evidence only if it is also `verifiable`.
-    let unverified_no_undo = if settings.has("verifiable") { None } else { settings.get("no_undo") };
-    if let (Some(class), Some(input)) = (settings.get("read_only").or(unverified_no_undo), consumed) {
-        errors.at(&input.ty, messages::consumes_evidence(class, &input.ty));
-    }
-    if let (Some(input), [], Some(_)) = (consumed, declared.as_slice(), settings.get("verifiable"))
-        && let Some([of]) = arguments(&input.ty, "Done").as_deref()
-    {
-        let krate = &step.krate;
-        let can_be_undone = quote!(<#of as #krate::Step>::CONTRACT.is_compensable());
-        errors.warn_if(input.ty.span(), &can_be_undone, messages::consumes_without_undo(&input.ty));
-    }
+    consumed_evidence(step, &declared, errors);
     if settings.has("read_only") {
         reject(settings, "verifiable", messages::READ_ONLY_VERIFIABLE, errors);
         reject(settings, "approval", messages::READ_ONLY_APPROVAL, errors);
@@ -153,6 +142,25 @@ fn reversibility(step: &StepModel, errors: &mut Errors) {
         && !["verifiable", "unknown", "transactional"].iter().any(|name| settings.has(name))
     {
         errors.at(needs, messages::NEEDS_OUTPUT);
+    }
+}
+
+/// Checks a step that takes a `Done<..>` by value, after which the earlier step can no longer be undone by itself.
+/// `classes` are the classes of reversibility that the step declares.
+fn consumed_evidence(step: &StepModel, classes: &[&Ident], errors: &mut Errors) {
+    let settings = &step.settings;
+    let consumed = step.inputs.iter().find(|input| matches!(input.passed, Passed::Evidence(Evidence::Consumed)));
+    let Some(input) = consumed else { return };
+    // A `no_undo` step may consume evidence only if it is also `verifiable`.
+    let unverified_no_undo = if settings.has("verifiable") { None } else { settings.get("no_undo") };
+    if let Some(class) = settings.get("read_only").or(unverified_no_undo) {
+        errors.at(&input.ty, messages::consumes_evidence(class, &input.ty));
+    }
+    let is_only_verifiable = classes.is_empty() && settings.has("verifiable");
+    if is_only_verifiable && let Some([earlier_step]) = arguments(&input.ty, "Done").as_deref() {
+        let krate = &step.krate;
+        let can_be_undone = quote!(<#earlier_step as #krate::Step>::CONTRACT.is_compensable());
+        errors.warn_if(input.ty.span(), &can_be_undone, messages::consumes_without_undo(&input.ty));
     }
 }
 
@@ -198,8 +206,8 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         }
         _ => {}
     }
-    if settings.has("idempotent")
-        && !step.sends_its_key()
+    let is_idempotent_without_key = settings.has("idempotent") && !step.sends_its_key();
+    if is_idempotent_without_key
         && !settings.has("read_only")
         && let Some(at) = step.context.as_ref().and_then(|context| varying::varying_name(&step.item.body, context))
     {
@@ -232,9 +240,11 @@ fn idempotency_key(step: &StepModel, errors: &mut Errors) {
     }
 }
 
+/// Checks that the timeouts, the heartbeat and the retry delays of a step fit each other.
 fn timing(settings: &Settings, errors: &mut Errors) {
     let groups = ["compensable", "verifiable"].into_iter().filter_map(|group| settings.inside(group));
-    [settings].into_iter().chain(groups).for_each(|settings| policy(settings, errors));
+    retry_policy(settings, errors);
+    groups.for_each(|group| retry_policy(group, errors));
     let total = settings.get("total_timeout").zip(settings.number("total_timeout"));
     // A wrapper may inherit either timeout, so the library compares them.
     if let Some((at, total)) = &total
@@ -267,7 +277,8 @@ fn is_single_attempt(retry: &Settings) -> Condition {
     retry.number("max_attempts").map_or(Condition::Now(false), |attempts| attempts.is_below(&Number::Now(2)))
 }
 
-fn policy(settings: &Settings, errors: &mut Errors) {
+/// Checks the `retry(..)` in `settings`, which are those of a step, of its undo or of its check.
+fn retry_policy(settings: &Settings, errors: &mut Errors) {
     let Some(retry) = settings.inside("retry") else { return };
     if let (Some(at), Some(first), Some(longest)) =
         (retry.get("max_interval"), retry.number("initial_interval"), retry.number("max_interval"))

@@ -6,7 +6,7 @@
 
 use super::key_flow::{Form, Origin, Sent};
 use super::key_usage::{self, Key};
-use super::shortened_keys;
+use super::{shortened_keys, transactions};
 use crate::errors::Errors;
 use crate::lint::Warning;
 use crate::messages;
@@ -31,18 +31,7 @@ pub(in crate::check) fn check(step: &StepModel, sent: &Sent, errors: &mut Errors
         if let Some(path) = step.settings.inside(group).and_then(|inside| inside.path(property))
             && let Some(companion) = Companion::of(path, step, role)
         {
-            if companion.is_undo()
-                && let Some(input) = companion.input_in_place_of_output(step)
-            {
-                errors.at(path, messages::input_in_place_of_output(input));
-            }
-            let forms = Forms::compare(step, sent, &companion.forms());
-            let defined = format!("`{}` is defined", companion.function.sig.ident);
-            if let Some(warning) = companion.first_warning(step, &body, sent, &forms) {
-                errors.warn(path.span(), warning.with_line(&defined, companion.line));
-            } else if let Forms::DifferIf(condition) = forms {
-                errors.warn_if(path.span(), &condition, messages::KEY_FORMS_DIFFER.with_line(&defined, companion.line));
-            }
+            companion.report(path, step, &body, sent, errors);
         }
     }
 }
@@ -85,6 +74,23 @@ impl Companion {
 
     fn is_undo(&self) -> bool {
         matches!(self.role, Role::Undo)
+    }
+
+    /// Reports the problems of this companion at `path`, which names it in the step's attribute. `body` and `sent` are
+    /// those of the step.
+    fn report(&self, path: &Path, step: &StepModel, body: &Block, sent: &Sent, errors: &mut Errors) {
+        if self.is_undo()
+            && let Some(input) = self.input_in_place_of_output(step)
+        {
+            errors.at(path, messages::input_in_place_of_output(input));
+        }
+        let forms = Forms::compare(step, sent, &self.forms());
+        let defined = format!("`{}` is defined", self.function.sig.ident);
+        if let Some(warning) = self.first_warning(step, body, sent, &forms) {
+            errors.warn(path.span(), warning.with_line(&defined, self.line));
+        } else if let Forms::DifferIf(condition) = forms {
+            errors.warn_if(path.span(), &condition, messages::KEY_FORMS_DIFFER.with_line(&defined, self.line));
+        }
     }
 
     /// Returns the first warning that applies to this companion. `body` and `sent` are those of the step.
@@ -137,7 +143,7 @@ impl Companion {
         }
         if let Some(parameter) = parameter
             && let Some(name) = names(&parameter.pat).first()
-            && key_usage::effect_outside_transaction(&self.function.block, name).is_some()
+            && transactions::effect_outside_transaction(&self.function.block, name).is_some()
         {
             return Some(messages::NOT_ROLLED_BACK);
         }
@@ -267,8 +273,11 @@ fn is_visible_outside(step: &StepModel, path: &Path) -> bool {
 /// Returns whether each statement awaits something or only wraps a value in `Ok`. Any other may be the step's effect.
 fn only_awaits(body: &Block) -> bool {
     let is_a_call = |expr: &&Expr| matches!(expr, Expr::Call(_) | Expr::MethodCall(_)) && !is_call_of(expr, "Ok");
-    let is_inert = |statement: &Stmt| matches!(statement, Stmt::Expr(tail, None) if !Nodes::in_expr(tail).exprs.iter().any(is_a_call));
-    body.stmts.iter().all(|statement| mentions(statement, "await") || is_inert(statement))
+    let is_tail_without_calls = |statement: &Stmt| match statement {
+        Stmt::Expr(tail, None) => !Nodes::in_expr(tail).exprs.iter().any(is_a_call),
+        _ => false,
+    };
+    body.stmts.iter().all(|statement| mentions(statement, "await") || is_tail_without_calls(statement))
 }
 
 struct Call {
@@ -321,8 +330,8 @@ impl Calls {
         if !is_async {
             return None;
         }
-        let is_here = |call: &&Call| call.env_of.as_ref().and_then(as_ident) == Some(context);
-        self.dropped.iter().find(is_here)
+        let is_on_environment = |call: &&Call| call.env_of.as_ref().and_then(as_ident) == Some(context);
+        self.dropped.iter().find(is_on_environment)
     }
 
     /// Returns whether this function repeats verbatim each call that the step awaits.

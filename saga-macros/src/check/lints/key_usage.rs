@@ -79,16 +79,17 @@ pub(in crate::check) fn analyse(body: &TokenStream, context: &Ident) -> Key {
     let mut finder = Finder { prints_are_logs: has_another_effect, ..Finder::default() };
     // In a loop, a variable may be used before the statement that fills it, so repeat until a fixed point.
     loop {
-        let known = finder.holders.len();
+        let holders_before = finder.holders.len();
         finder.context = context.to_string();
         finder.visit_block(&body);
         if finder.sent {
             return finder.problem.unwrap_or(Key::Sent);
         }
-        if finder.holders.len() == known {
-            let returns_key = tail_expr(&body).is_some_and(|last| finder.holds(last));
+        if finder.holders.len() == holders_before {
+            let returns_key = tail_expr(&body).is_some_and(|last| finder.holds_key(last));
             // A body that only returns its key is a stub, which has no request to put the key in.
-            if returns_key && !has_another_effect && !calls_something(&body) {
+            let is_stub = returns_key && !has_another_effect && !calls_something(&body);
+            if is_stub {
                 return Key::Sent;
             }
             return finder.discarded.map_or(Key::NotSent, Key::Discarded);
@@ -131,8 +132,10 @@ fn calls_something(body: &Block) -> bool {
     })
 }
 
+/// Follows the key through a body.
 #[derive(Default)]
 struct Finder {
+    /// The name of the step's context, such as `cx`. Empty once a `let` has shadowed it.
     context: String,
     varying: Varying,
     /// Local values that the body has built. A key that is added to such a value counts as sent only when the value is
@@ -144,8 +147,11 @@ struct Finder {
     holders: HashSet<String>,
     /// Whether `println!` counts as logging. If the step does nothing else, as in a tutorial, printing is its effect.
     prints_are_logs: bool,
+    /// Whether a value that contains the key may be sent.
     sent: bool,
+    /// Whether the unchanged key, or the whole context, is passed to anything that may send it.
     sent_unchanged: bool,
+    /// The place to report if the key turns out not to be sent, such as the `len` of `cx.key().len()`.
     discarded: Option<Span>,
     /// The first problem with the way the key is sent.
     problem: Option<Key>,
@@ -153,50 +159,50 @@ struct Finder {
 
 impl Finder {
     /// Compares alternative paths. If one sends the key, every other path that awaits something should send it too.
-    fn paths<'a>(&mut self, paths: impl Iterator<Item = &'a Expr>) {
+    fn compare_paths<'a>(&mut self, paths: impl Iterator<Item = &'a Expr>) {
         let paths: Vec<TokenStream> = paths.map(ToTokens::to_token_stream).collect();
         let (with, without): (Vec<&TokenStream>, Vec<&TokenStream>) = paths
             .iter()
             .filter(|path| mentions((*path).clone(), "await"))
-            .partition(|path| self.names((*path).clone()));
+            .partition(|path| self.mentions_key((*path).clone()));
         if let (Some(with), Some(without)) = (with.first(), without.first()) {
             self.problem.get_or_insert(Key::MissingOnAPath { with: with.span(), without: without.span() });
         }
     }
 
     /// Returns whether the value of an expression contains the key.
-    fn holds(&self, expr: &Expr) -> bool {
+    fn holds_key(&self, expr: &Expr) -> bool {
         match expr {
             Expr::Path(path) => path.path.get_ident().is_some_and(|name| self.is_holder(name)),
             Expr::MethodCall(call) if self.is_context(&call.receiver) => is_key(&call.method),
             Expr::MethodCall(call) => {
                 !is_one_of(&call.method, INSPECTIONS)
-                    && (self.holds(&call.receiver) || call.args.iter().any(|argument| self.holds(argument)))
+                    && (self.holds_key(&call.receiver) || call.args.iter().any(|argument| self.holds_key(argument)))
             }
-            Expr::Call(call) => call.args.iter().any(|argument| self.holds(argument)),
+            Expr::Call(call) => call.args.iter().any(|argument| self.holds_key(argument)),
             Expr::Binary(binary) if matches!(binary.op, BinOp::Add(_)) => {
-                self.holds(&binary.left) || self.holds(&binary.right)
+                self.holds_key(&binary.left) || self.holds_key(&binary.right)
             }
             Expr::Binary(_) => false,
-            Expr::Macro(call) => ends_in(&call.mac.path, WRAPPING_MACROS) && self.names(call.mac.tokens.clone()),
-            Expr::Array(array) => array.elems.iter().any(|part| self.holds(part)),
-            Expr::Tuple(tuple) => tuple.elems.iter().any(|part| self.holds(part)),
+            Expr::Macro(call) => ends_in(&call.mac.path, WRAPPING_MACROS) && self.mentions_key(call.mac.tokens.clone()),
+            Expr::Array(array) => array.elems.iter().any(|part| self.holds_key(part)),
+            Expr::Tuple(tuple) => tuple.elems.iter().any(|part| self.holds_key(part)),
             Expr::Struct(literal) => {
-                literal.fields.iter().any(|field| self.holds(&field.expr))
-                    || literal.rest.as_ref().is_some_and(|rest| self.holds(rest))
+                literal.fields.iter().any(|field| self.holds_key(&field.expr))
+                    || literal.rest.as_ref().is_some_and(|rest| self.holds_key(rest))
             }
-            Expr::Await(inner) => self.holds(&inner.base),
-            Expr::Cast(inner) => self.holds(&inner.expr),
-            Expr::Field(inner) => !self.is_context(&inner.base) && self.holds(&inner.base),
-            Expr::Group(inner) => self.holds(&inner.expr),
-            Expr::Index(inner) => self.holds(&inner.expr),
-            Expr::Paren(inner) => self.holds(&inner.expr),
-            Expr::Reference(inner) => self.holds(&inner.expr),
-            Expr::Try(inner) => self.holds(&inner.expr),
-            Expr::Unary(inner) => self.holds(&inner.expr),
+            Expr::Await(inner) => self.holds_key(&inner.base),
+            Expr::Cast(inner) => self.holds_key(&inner.expr),
+            Expr::Field(inner) => !self.is_context(&inner.base) && self.holds_key(&inner.base),
+            Expr::Group(inner) => self.holds_key(&inner.expr),
+            Expr::Index(inner) => self.holds_key(&inner.expr),
+            Expr::Paren(inner) => self.holds_key(&inner.expr),
+            Expr::Reference(inner) => self.holds_key(&inner.expr),
+            Expr::Try(inner) => self.holds_key(&inner.expr),
+            Expr::Unary(inner) => self.holds_key(&inner.expr),
             // A block, a branch or a closure may evaluate to any key that it mentions.
             Expr::Async(_) | Expr::Block(_) | Expr::Closure(_) | Expr::If(_) | Expr::Match(_) | Expr::Unsafe(_) => {
-                self.names(ToTokens::to_token_stream(expr))
+                self.mentions_key(ToTokens::to_token_stream(expr))
             }
             _ => false,
         }
@@ -244,10 +250,10 @@ impl Finder {
     }
 
     /// Returns whether tokens mention the key: as `cx.key()`, as a variable that holds it, or in a format string.
-    fn names(&self, tokens: TokenStream) -> bool {
+    fn mentions_key(&self, tokens: TokenStream) -> bool {
         let trees: Vec<TokenTree> = tokens.into_iter().collect();
         trees.iter().enumerate().any(|(index, tree)| match tree {
-            TokenTree::Group(group) => self.names(group.stream()),
+            TokenTree::Group(group) => self.mentions_key(group.stream()),
             TokenTree::Ident(name) if *name == self.context => match (trees.get(index + 1), trees.get(index + 2)) {
                 (Some(TokenTree::Punct(dot)), Some(TokenTree::Ident(method))) if dot.as_char() == '.' => is_key(method),
                 _ => true,
@@ -262,14 +268,22 @@ impl Finder {
         })
     }
 
+    /// Handles `place = value` and `place += value`.
     fn store(&mut self, place: &Expr, value: &Expr) {
+        if !self.holds_key(value) {
+            return;
+        }
         match place {
-            _ if !self.holds(value) => {}
             Expr::Path(path) => self.holders.extend(path.path.get_ident().map(ToString::to_string)),
             Expr::Infer(_) => {}
             // Any other place may be a field of a request.
             _ => self.sent = true,
         }
+    }
+
+    /// Returns whether one of the arguments is the unchanged key or the whole context.
+    fn passes_unchanged(&self, arguments: &Punctuated<Expr, Token![,]>) -> bool {
+        arguments.iter().any(|argument| self.is_the_key(argument) || self.is_context(argument))
     }
 
     fn bind(&mut self, pat: &Pat) {
@@ -296,51 +310,6 @@ fn is_own_key(method: &Ident) -> bool {
     method == "key" || method == "key_in"
 }
 
-/// Finds an effect that bypasses the transaction of a `transactional` function. That is either an awaited call that
-/// does not use the transaction, or file, network or process I/O.
-pub(in crate::check) fn effect_outside_transaction(body: &Block, transaction: &str) -> Option<Span> {
-    let mut aliases = TransactionNames(vec![transaction.to_owned()]);
-    aliases.visit_block(body);
-    let bypasses = |call: &Expr| {
-        matches!(call, Expr::Call(_) | Expr::MethodCall(_)) && !is_call_of(call, "sleep") && !aliases.are_in(call)
-    };
-    Nodes::in_block(body).exprs.iter().find_map(|expr| match expr {
-        Expr::Await(wait) if bypasses(&wait.base) => Some(wait.base.span()),
-        Expr::Call(call) if crate::source::called(call) == Some(&messages::WORK) => Some(call.func.span()),
-        _ => None,
-    })
-}
-
-/// The names of a transaction: its own, and the `conn` of `let conn = &mut **tx` or of `tx.transaction(|conn| ..)`.
-struct TransactionNames(Vec<String>);
-
-impl TransactionNames {
-    fn are_in(&self, expr: &Expr) -> bool {
-        self.0.iter().any(|name| mentions(expr, name))
-    }
-}
-
-impl Visit<'_> for TransactionNames {
-    fn visit_local(&mut self, local: &Local) {
-        if let Some(Expr::Reference(borrow)) = local.init.as_ref().map(|init| &*init.expr)
-            && matches!(*borrow.expr, Expr::Unary(_))
-            && self.are_in(&borrow.expr)
-        {
-            self.0.extend(names(&local.pat));
-        }
-        visit::visit_local(self, local);
-    }
-
-    fn visit_expr_method_call(&mut self, call: &ExprMethodCall) {
-        if let (Expr::Path(_), Some(Expr::Closure(closure))) = (&*call.receiver, call.args.first())
-            && self.are_in(&call.receiver)
-        {
-            self.0.extend(closure.inputs.iter().flat_map(names));
-        }
-        visit::visit_expr_method_call(self, call);
-    }
-}
-
 impl Visit<'_> for Finder {
     fn visit_local(&mut self, local: &Local) {
         visit::visit_local(self, local);
@@ -349,17 +318,19 @@ impl Visit<'_> for Finder {
         if names(&local.pat).contains(&self.context) && !self.is_context(&init.expr) {
             self.context.clear();
         }
-        if self.holds(&init.expr) {
+        if self.holds_key(&init.expr) {
             self.bind(&local.pat);
         } else {
             // The new binding shadows any variable that held the key.
-            names(&local.pat).iter().for_each(|name| _ = self.holders.remove(name));
-            names(&local.pat).iter().for_each(|name| _ = self.whole.remove(name));
+            for name in names(&local.pat) {
+                self.holders.remove(&name);
+                self.whole.remove(&name);
+            }
         }
         if !mentions(&init.expr, &self.context) && is_built_here(&init.expr) {
             self.locals.extend(names(&local.pat));
         }
-        if self.varies(&init.expr.to_token_stream()) && !self.holds(&init.expr) {
+        if self.varies(&init.expr.to_token_stream()) && !self.holds_key(&init.expr) {
             self.varying.insert(&local.pat);
         }
         self.whole.extend(self.bound_to_the_key(&local.pat, &init.expr));
@@ -373,23 +344,23 @@ impl Visit<'_> for Finder {
 
     fn visit_expr_let(&mut self, condition: &ExprLet) {
         visit::visit_expr_let(self, condition);
-        if self.holds(&condition.expr) {
+        if self.holds_key(&condition.expr) {
             self.bind(&condition.pat);
         }
     }
 
     fn visit_expr_match(&mut self, choice: &syn::ExprMatch) {
-        if self.holds(&choice.expr) {
+        if self.holds_key(&choice.expr) {
             choice.arms.iter().for_each(|arm| self.bind(&arm.pat));
         }
         visit::visit_expr_match(self, choice);
-        if !self.holds(&choice.expr) {
-            self.paths(choice.arms.iter().map(|arm| &*arm.body));
+        if !self.holds_key(&choice.expr) {
+            self.compare_paths(choice.arms.iter().map(|arm| &*arm.body));
         }
     }
 
     fn visit_expr_for_loop(&mut self, loop_expr: &syn::ExprForLoop) {
-        if self.holds(&loop_expr.expr) {
+        if self.holds_key(&loop_expr.expr) {
             self.bind(&loop_expr.pat);
         }
         visit::visit_expr_for_loop(self, loop_expr);
@@ -408,22 +379,21 @@ impl Visit<'_> for Finder {
     }
 
     fn visit_expr_call(&mut self, call: &ExprCall) {
-        self.sent |= !is_named(&call.func, WRAPPERS) && call.args.iter().any(|argument| self.holds(argument));
-        self.sent_unchanged |= call.args.iter().any(|argument| self.is_the_key(argument) || self.is_context(argument));
+        self.sent |= !is_named(&call.func, WRAPPERS) && call.args.iter().any(|argument| self.holds_key(argument));
+        self.sent_unchanged |= self.passes_unchanged(&call.args);
         visit::visit_expr_call(self, call);
     }
 
     fn visit_expr_method_call(&mut self, call: &ExprMethodCall) {
         let is_any_of = |names: &[&str]| is_one_of(&call.method, names);
-        // Whether the method is called on a value that holds the key, as in `key.len()`.
-        let receives = !self.is_context(&call.receiver) && self.holds(&call.receiver);
-        if receives && call.method == "len" {
+        let receiver_holds_key = !self.is_context(&call.receiver) && self.holds_key(&call.receiver);
+        if receiver_holds_key && call.method == "len" {
             self.discarded = Some(call.method.span());
         }
-        let passes_key = call.args.iter().any(|argument| self.holds(argument));
+        let passes_key = call.args.iter().any(|argument| self.holds_key(argument));
         if let Expr::Array(parts) = &*call.receiver
-            && (call.method == "join" || call.method == "concat")
-            && receives
+            && is_any_of(&["join", "concat"])
+            && receiver_holds_key
             && self.varies(&parts.to_token_stream())
         {
             self.problem.get_or_insert(Key::VariesByAttempt(parts.span()));
@@ -436,12 +406,16 @@ impl Visit<'_> for Finder {
             && is_any_of(INSERTIONS)
             && let Some(name) = as_ident(&call.receiver).filter(|name| self.locals.contains(&name.to_string()))
         {
+            // After `headers.insert("id", key)` on a local map, the key is sent only if the map is.
             self.holders.insert(name.to_string());
             self.discarded.get_or_insert(call.method.span());
         } else {
-            self.sent |= !is_any_of(INSPECTIONS) && (passes_key || receives && !is_any_of(CONVERSIONS));
+            // `request.header("id", key)` passes the key on. So may `request.send()`, but `key.to_string()` does not.
+            let may_send_receiver = receiver_holds_key && !is_any_of(CONVERSIONS);
+            let may_send = passes_key || may_send_receiver;
+            self.sent |= may_send && !is_any_of(INSPECTIONS);
         }
-        self.sent_unchanged |= call.args.iter().any(|argument| self.is_the_key(argument) || self.is_context(argument));
+        self.sent_unchanged |= self.passes_unchanged(&call.args);
         visit::visit_expr_method_call(self, call);
     }
 
@@ -451,16 +425,19 @@ impl Visit<'_> for Finder {
     }
 
     fn visit_macro(&mut self, mac: &Macro) {
-        self.sent_unchanged |= !ends_in(&mac.path, &["format"]) && self.names(mac.tokens.clone());
-        if ends_in(&mac.path, &["format"]) && self.names(mac.tokens.clone()) && self.varies(&mac.tokens) {
+        let is_format = ends_in(&mac.path, &["format"]);
+        self.sent_unchanged |= !is_format && self.mentions_key(mac.tokens.clone());
+        if is_format && self.mentions_key(mac.tokens.clone()) && self.varies(&mac.tokens) {
             self.problem.get_or_insert(Key::VariesByAttempt(mac.path.span()));
         }
         // A macro argument may itself send the key: `format!("{}", send(cx.key()))`.
         let parts = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated);
         parts.iter().flatten().for_each(|part| self.visit_expr(part));
         let kind = MacroKind::of(mac);
-        let logs = kind.discards_arguments() && (kind != MacroKind::Print || self.prints_are_logs);
-        self.sent |= !logs && !ends_in(&mac.path, WRAPPING_MACROS) && self.names(mac.tokens.clone());
+        let prints_as_effect = kind == MacroKind::Print && !self.prints_are_logs;
+        let only_logs = kind.discards_arguments() && !prints_as_effect;
+        let may_send = !only_logs && !ends_in(&mac.path, WRAPPING_MACROS);
+        self.sent |= may_send && self.mentions_key(mac.tokens.clone());
     }
 
     fn visit_item(&mut self, _: &syn::Item) {}

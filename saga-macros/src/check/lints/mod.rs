@@ -13,6 +13,7 @@ pub(super) mod key_usage;
 mod polling;
 mod related;
 pub(super) mod shortened_keys;
+pub(super) mod transactions;
 mod unreachable_errors;
 pub(super) mod varying;
 mod waits;
