@@ -66,18 +66,13 @@ impl Finder<'_> {
 
     fn of_block(&self, block: &Block, is_tried: bool) -> Vec<Source> {
         let Some(tail) = tail_expr(block) else { return Vec::new() };
-        // In `let vote = ..; Ok(vote)`, the variable only passes the value on.
-        if let Expr::Call(ok) = tail
-            && let Some(name) = ok.args.first().and_then(as_ident).filter(|_| is_named(&ok.func, &["Ok"]))
-            && let Some(Stmt::Local(local)) = block.stmts.iter().rev().skip(1).find(|it| uses(it, &name.to_string()))
-            && let (Pat::Ident(bound), Some(init)) = (&local.pat, &local.init)
-            && bound.ident == *name
-        {
-            return self.sources(&init.expr, false);
+        match returned_initializer(block, tail) {
+            Some(value) => self.sources(value, false),
+            None => self.sources(tail, is_tried),
         }
-        self.sources(tail, is_tried)
     }
 
+    /// Warns if the discarded value can mean "no": that of a race, of a wait, or of a call that only reads.
     fn check_value(&mut self, Source { wait, is_tried }: &Source) {
         if let Expr::Macro(race) = &*wait.base {
             self.errors.warn(race.mac.path.span(), messages::RACE_UNUSED);
@@ -88,13 +83,15 @@ impl Finder<'_> {
             } else {
                 self.errors.warn(limit.method.span(), messages::WAIT_UNUSED);
             }
-        } else if let Some((callee, _)) = step_called(wait, self.handle).filter(|_| *is_tried)
+        } else if *is_tried
+            && let Some((callee, _)) = step_called(wait, self.handle)
             && let Some(reads_an_answer) = self.callees.reads_an_answer(callee)
         {
             self.errors.warn_of_flow(callee.span(), &reads_an_answer, &messages::value_unused(callee));
         }
     }
 
+    /// Warns about a discarded `Result`. `is_a_statement` is true if the call is the whole statement.
     fn check_result(&mut self, wait: &ExprAwait, is_a_statement: bool) {
         let Some(name) = answers_with_a_result(wait, self.handle) else { return };
         let Some((callee, _)) = step_called(wait, self.handle) else {
@@ -111,7 +108,10 @@ impl Finder<'_> {
     /// it cannot have been undone first.
     fn check_dependency(&mut self, wait: &ExprAwait, later: &[Stmt]) {
         let Some((step, call)) = step_called(wait, self.handle) else { return };
-        for argument in call.args.iter().filter(|_| !self.callees.is_part(step)) {
+        if self.callees.is_part(step) {
+            return;
+        }
+        for argument in &call.args {
             if let Expr::Reference(borrowed) = argument
                 && let Some(undone) = as_ident(&borrowed.expr).and_then(|name| undo_of(name, later))
             {
@@ -125,6 +125,21 @@ impl Finder<'_> {
                 );
             }
         }
+    }
+}
+
+/// Returns the `value` of a block such as `{ let vote = value; Ok(vote) }`, in which the variable only passes it on.
+fn returned_initializer<'a>(block: &'a Block, tail: &Expr) -> Option<&'a Expr> {
+    let Expr::Call(call) = tail else { return None };
+    if !is_named(&call.func, &["Ok"]) {
+        return None;
+    }
+    let name = as_ident(call.args.first()?)?;
+    let last_use = block.stmts.iter().rev().skip(1).find(|statement| uses(statement, &name.to_string()))?;
+    let Stmt::Local(local) = last_use else { return None };
+    match (&local.pat, &local.init) {
+        (Pat::Ident(bound), Some(init)) if bound.ident == *name => Some(&init.expr),
+        _ => None,
     }
 }
 

@@ -1,5 +1,8 @@
 //! Lint for a `Reply` that is dropped inside a tuple, a variable or an enum. `check::replies` handles replies that are
 //! bound directly to a name.
+//!
+//! For example, `request::<M>(cx).forever().await.0` keeps the message and drops the reply, so the caller never gets an
+//! answer. The lint computes a [`Carrier`] for each expression, and warns where a pattern or a statement discards one.
 
 use crate::check::replies::{gives_a_request, is_reply};
 use crate::errors::Errors;
@@ -20,11 +23,19 @@ enum Carrier {
     Variants(Vec<String>),
 }
 
+impl Carrier {
+    /// Returns the carrier of a tuple with these elements, or `None` if no element holds a reply.
+    fn of_tuple(elements: Vec<Option<Carrier>>) -> Option<Carrier> {
+        if elements.iter().any(Option::is_some) { Some(Carrier::Tuple(elements)) } else { None }
+    }
+}
+
 /// Runs the lint, and returns whether it has warned.
 pub(super) fn check(handle: &Ident, signature: &Signature, body: &Block, errors: &mut Errors) -> bool {
     let mut finder = Finder { handle, variables: HashMap::new(), fields: HashMap::new(), errors, has_warned: false };
     for input in typed_inputs(signature) {
-        finder.bind(&input.pat, is_reply(&input.ty).then_some(Carrier::Reply));
+        let carrier = if is_reply(&input.ty) { Some(Carrier::Reply) } else { None };
+        finder.bind(&input.pat, carrier);
     }
     finder.block(body);
     finder.has_warned
@@ -39,12 +50,36 @@ struct Finder<'a> {
     has_warned: bool,
 }
 
-fn either(one: Option<Carrier>, other: Option<Carrier>) -> Option<Carrier> {
-    match (one, other) {
-        (Some(Carrier::Variants(one)), Some(Carrier::Variants(other))) => {
-            Some(Carrier::Variants([one, other].concat()))
+/// Merges the carriers of two alternative values, such as the branches of an `if`.
+fn either(first: Option<Carrier>, second: Option<Carrier>) -> Option<Carrier> {
+    match (first, second) {
+        (Some(Carrier::Variants(first)), Some(Carrier::Variants(second))) => {
+            Some(Carrier::Variants([first, second].concat()))
         }
-        (one, other) => one.or(other),
+        (first, second) => first.or(second),
+    }
+}
+
+/// Returns whether `pat` is the `_` of a two-armed `match` that could be written as `if let .. else`.
+fn is_else_arm(choice: &syn::ExprMatch, pat: &Pat) -> bool {
+    let [first, _] = &choice.arms[..] else { return false };
+    matches!(pat, Pat::Wild(_)) && !matches!(first.pat, Pat::Guard(_) | Pat::Or(_))
+}
+
+/// Returns the part of `carrier` that can still reach the arms after the one with this pattern.
+fn left_after_arm(carrier: Option<Carrier>, pat: &Pat) -> Option<Carrier> {
+    // The guard may fail, so the arm takes nothing for certain.
+    if matches!(pat, Pat::Guard(_)) {
+        return carrier;
+    }
+    match carrier {
+        // A later `_` drops only the variants that earlier arms have not matched.
+        Some(Carrier::Variants(mut variants)) => {
+            variants.retain(|variant| !mentions(pat, variant));
+            if variants.is_empty() { None } else { Some(Carrier::Variants(variants)) }
+        }
+        _ if crate::model::cover(pat).all_ok => None,
+        carrier => carrier,
     }
 }
 
@@ -63,7 +98,9 @@ impl Finder<'_> {
             match statement {
                 Stmt::Local(local) if let Some(init) = &local.init => {
                     let carrier = self.value(&init.expr);
-                    init.diverge.iter().for_each(|(_, otherwise)| drop(self.value(otherwise)));
+                    if let Some((_, otherwise)) = &init.diverge {
+                        self.value(otherwise);
+                    }
                     self.bind(&local.pat, carrier);
                 }
                 Stmt::Expr(tail, None) => value = self.value(tail),
@@ -92,10 +129,7 @@ impl Finder<'_> {
             {
                 self.value(&call.receiver)
             }
-            Expr::Tuple(tuple) => {
-                let parts: Vec<_> = tuple.elems.iter().map(|part| self.value(part)).collect();
-                parts.iter().any(Option::is_some).then_some(Carrier::Tuple(parts))
-            }
+            Expr::Tuple(tuple) => Carrier::of_tuple(tuple.elems.iter().map(|element| self.value(element)).collect()),
             // Moving a field out of a variable does not drop the other fields, but moving it out of a temporary does.
             Expr::Field(field) if !matches!(*field.base, Expr::Path(_) | Expr::Field(_)) => {
                 let (Carrier::Tuple(mut parts), Member::Unnamed(index)) = (self.value(&field.base)?, &field.member)
@@ -141,6 +175,7 @@ impl Finder<'_> {
         }
     }
 
+    /// Returns the carrier of the value that the constructor `path` builds, and records which fields hold a reply.
     fn constructed(&mut self, path: &syn::Path, fields: Vec<(Member, Option<Carrier>)>) -> Option<Carrier> {
         let name = last_name(path);
         let mut carriers: Vec<_> =
@@ -161,34 +196,25 @@ impl Finder<'_> {
         match branches {
             _ if is_first(mac) => values.into_iter().fold(None, either),
             Branches::Join(_) if values.len() == 1 => values.pop().flatten(),
-            Branches::Join(_) => values.iter().any(Option::is_some).then_some(Carrier::Tuple(values)),
+            Branches::Join(_) => Carrier::of_tuple(values),
             Branches::All { .. } => None,
         }
     }
 
     fn match_arms(&mut self, choice: &syn::ExprMatch) -> Option<Carrier> {
-        // `left` is the matched value's reply, as far as no earlier arm has taken it.
-        let mut left = self.value(&choice.expr);
+        let mut unmatched = self.value(&choice.expr);
         let mut value = None;
         for arm in &choice.arms {
-            // The `_` of a two-armed `match` is the `else` of an `if let`, and gets the same verdict.
-            let is_else = matches!((&choice.arms[..], &arm.pat), ([first, _], Pat::Wild(_)) if !matches!(first.pat, Pat::Guard(_) | Pat::Or(_)));
-            self.bind(&arm.pat, left.clone().filter(|_| !is_else));
-            // A later `_` drops only the variants that earlier arms have not matched.
-            left = match left {
-                _ if matches!(arm.pat, Pat::Guard(_)) => left,
-                Some(Carrier::Variants(mut variants)) => {
-                    variants.retain(|variant| !mentions(&arm.pat, variant));
-                    (!variants.is_empty()).then_some(Carrier::Variants(variants))
-                }
-                _ if crate::model::cover(&arm.pat).all_ok => None,
-                left => left,
-            };
+            // The `else` of an `if let` gets no warning, so the equivalent `_` arm gets none either.
+            let carrier = if is_else_arm(choice, &arm.pat) { None } else { unmatched.clone() };
+            self.bind(&arm.pat, carrier);
+            unmatched = left_after_arm(unmatched, &arm.pat);
             value = either(value, self.value(&arm.body));
         }
         value
     }
 
+    /// Matches a value against a pattern. Records the variables that receive a reply, and warns if one is discarded.
     fn bind(&mut self, pat: &Pat, carrier: Option<Carrier>) {
         match pat {
             Pat::Wild(_) => self.warn_if_reply(pat, carrier.as_ref()),
@@ -231,6 +257,7 @@ impl Finder<'_> {
         carrier.and(self.fields.get(variant)).cloned().unwrap_or_default()
     }
 
+    /// Binds the elements of a tuple pattern. `carrier` returns the carrier of the element at an index.
     fn bind_each<'p>(
         &mut self,
         pats: impl ExactSizeIterator<Item = &'p Pat>,

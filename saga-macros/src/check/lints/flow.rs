@@ -218,7 +218,8 @@ fn signal_conditions(graph: &Graph, index: usize, site: &Site, emit: Emit<'_>) {
 fn may_never_join(graph: &Graph, node: usize) -> bool {
     let is_join = |fork: &&Fork| fork.nodes.start == node + 1 && !fork.is_first && !fork.is_per_item;
     let is_reached = |end: usize| graph.nodes[node..end].iter().flat_map(|from| &from.next).any(|edge| edge.to == end);
-    graph.forks.iter().filter(is_join).flat_map(|fork| fork.nodes.clone()).any(|inner| match &graph.nodes[inner].kind {
+    let mut inner_nodes = graph.forks.iter().filter(is_join).flat_map(|fork| fork.nodes.clone());
+    inner_nodes.any(|inner| match &graph.nodes[inner].kind {
         Kind::Site(site) => site.is_part,
         Kind::BranchEnd => !is_reached(inner),
         _ => false,
@@ -238,9 +239,16 @@ fn may_wait(site: &Site) -> bool {
 
 /// Returns the waits up to `index` that may take its signal. A wait in a per-item branch competes with itself.
 fn competitors(graph: &Graph, index: usize, site: &Site) -> Vec<usize> {
-    let competes = |other: &Site| may_wait(other) && (site.is_part || other.is_part || other.generics == site.generics);
+    let competes = |other: &Site| {
+        let may_be_same_signal = site.is_part || other.is_part || other.generics == site.generics;
+        may_wait(other) && may_be_same_signal
+    };
     let enclosing = graph.forks.iter().filter(|fork| fork.nodes.contains(&index));
-    let nodes = enclosing.flat_map(|fork| fork.nodes.start..index + usize::from(fork.is_per_item && !site.chooses));
+    let nodes = enclosing.flat_map(|fork| {
+        let competes_with_itself = fork.is_per_item && !site.chooses;
+        let end = if competes_with_itself { index + 1 } else { index };
+        fork.nodes.start..end
+    });
     nodes.filter(|node| graph.site(*node).is_some_and(competes)).collect()
 }
 

@@ -2,7 +2,7 @@
 //!
 //! The text of a warning is fixed before rustc resolves the contracts of steps, so these functions use only the graph.
 
-use crate::model::{Graph, Kind, On, Returned};
+use crate::model::{Graph, Kind, On, Returned, Site};
 use crate::syntax::place_of;
 use proc_macro2::Span;
 use std::collections::BTreeSet;
@@ -62,7 +62,8 @@ pub(super) fn later_error(graph: &Graph, node: usize) -> Option<Span> {
 
 /// Returns the first wait for a signal or request that can follow the call at `node`.
 pub(super) fn later_wait(graph: &Graph, node: usize) -> Option<Span> {
-    let is_wait = |site| graph.is_request(site) || site.generics.is_some() && graph.is_call_of(site, "signal");
+    let is_signal = |site: &Site| site.generics.is_some() && graph.is_call_of(site, "signal");
+    let is_wait = |site: &Site| graph.is_request(site) || is_signal(site);
     first_place(graph, later_nodes(graph, node), |later| graph.site(later).is_some_and(is_wait))
 }
 
@@ -70,9 +71,10 @@ pub(super) fn later_wait(graph: &Graph, node: usize) -> Option<Span> {
 fn later_nodes(graph: &Graph, node: usize) -> BTreeSet<usize> {
     let mut starts = successors(graph, node, On::Done);
     for fork in graph.forks.iter().filter(|fork| fork.nodes.contains(&node)) {
-        let is_own = |start: usize| reach(graph, vec![start], |inner| fork.nodes.contains(&inner)).contains(&node);
+        let leads_to_node =
+            |start: usize| reach(graph, vec![start], |inner| fork.nodes.contains(&inner)).contains(&node);
         let branches = successors(graph, fork.nodes.start - 1, On::Any);
-        starts.extend(branches.into_iter().filter(|start| fork.is_per_item || !is_own(*start)));
+        starts.extend(branches.into_iter().filter(|start| fork.is_per_item || !leads_to_node(*start)));
     }
     reach(graph, starts, |_| true)
 }

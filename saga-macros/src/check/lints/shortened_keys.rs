@@ -15,10 +15,14 @@ pub(in crate::check) fn find(sent: &Sent, identifies: impl Fn(&Key) -> bool) -> 
         return None;
     }
     let truncated = sent.keys.iter().filter(|key| identifies(key)).find_map(|key| key.cut);
-    truncated.map(|cut| (cut.at, messages::KEY_TRUNCATED)).or(sent.hashed.map(|at| (at, messages::KEY_HASHED)))
+    match truncated {
+        Some(cut) => Some((cut.at, messages::KEY_TRUNCATED)),
+        None => sent.hashed.map(|at| (at, messages::KEY_HASHED)),
+    }
 }
 
 /// Like [`find`], for the body of a step.
 pub(in crate::check) fn in_step(step: &StepModel, sent: &Sent) -> Option<(Span, Warning)> {
-    find(sent, |key| step.sends_its_key() || step.settings.has("verifiable") && !key.may_describe())
+    let check_may_look_up = |key: &Key| step.settings.has("verifiable") && !key.may_describe();
+    find(sent, |key| step.sends_its_key() || check_may_look_up(key))
 }

@@ -56,6 +56,7 @@ pub(in crate::check) fn varying_name(body: &TokenStream, context: &Ident) -> Opt
 
 #[derive(Default)]
 struct Finder {
+    /// The source of the call that returns the attempt number, such as `cx.attempt()`.
     attempt: String,
     varying: Varying,
     /// The variables that hold a fresh UUID.
@@ -102,8 +103,9 @@ impl Visit<'_> for Finder {
     }
 
     fn visit_macro(&mut self, mac: &Macro) {
-        let counts = mac.tokens.to_string().replace(' ', "").contains(&self.attempt);
-        if ends_in(&mac.path, &["format"]) && (counts || self.varying.occurs_in(&mac.tokens)) {
+        let has_attempt_number = mac.tokens.to_string().replace(' ', "").contains(&self.attempt);
+        let varies = || has_attempt_number || self.varying.occurs_in(&mac.tokens);
+        if ends_in(&mac.path, &["format"]) && varies() {
             self.at.get_or_insert(mac.path.span());
         }
     }

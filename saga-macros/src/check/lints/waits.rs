@@ -37,15 +37,14 @@ impl<'a> Waits<'a> {
         if let Some((step, _)) = step_called(wait, handle) {
             return self.check_timeout(&without_arguments(step), errors);
         }
-        let sleep = called(wait).filter(|(path, _)| ends_in(path, &["sleep"])).and_then(|(_, call)| call.args.get(1));
-        let duration = sleep.or_else(|| signal_wait(wait)?.0.args.first());
-        let Some((duration, micros)) = duration.zip(duration.and_then(micros)) else { return };
+        let Some(duration) = duration_of(wait) else { return };
+        let Some(micros) = micros(duration) else { return };
         self.longest = self.longest.max(micros);
         if let Some((property, deadline)) = &self.deadline {
-            let lasts = Number::Now(micros).is_below(deadline).negated();
+            let outlasts_deadline = Number::Now(micros).is_below(deadline).negated();
             errors.warn_when(
                 duration.span(),
-                &lasts,
+                &outlasts_deadline,
                 messages::OUTLASTS_THE_DEADLINE.with_place(DEADLINE, property.span()),
             );
         }
@@ -54,28 +53,41 @@ impl<'a> Waits<'a> {
     /// Warns if one attempt of a step, or a wait in a part, may last until the deadline. Only a declared `timeout`
     /// counts, not the default.
     fn check_timeout(&mut self, step: &Path, errors: &mut Errors) {
-        let Some((property, deadline)) = self.deadline.as_ref().filter(|_| !self.compared.contains(step)) else {
+        let Some((property, deadline)) = &self.deadline else { return };
+        if self.compared.contains(step) {
             return;
-        };
+        }
         self.compared.push(step.clone());
         let krate = self.callees.krate;
         if self.callees.is_part(step) {
-            let lasts = quote!(<#step as #krate::__private::Part>::LONGEST_WAIT as u128 >= #deadline);
+            let outlasts_deadline = quote!(<#step as #krate::__private::Part>::LONGEST_WAIT as u128 >= #deadline);
             errors.warn_if(
                 step.span(),
-                &lasts,
+                &outlasts_deadline,
                 messages::PART_OUTLASTS_THE_DEADLINE.with_place(DEADLINE, property.span()),
             );
         }
-        let is_short = Number::Now(LONGEST_ATTEMPT_MICROS).is_below(deadline).negated();
+        let is_deadline_short = Number::Now(LONGEST_ATTEMPT_MICROS).is_below(deadline).negated();
         let timeout = self.callees.declared_timeout(step);
-        let lasts = is_short.and(&Condition::Later(quote!((#timeout >= #deadline))));
+        let outlasts_deadline = is_deadline_short.and(&Condition::Later(quote!((#timeout >= #deadline))));
         errors.warn_when(
             step.span(),
-            &lasts,
+            &outlasts_deadline,
             messages::ATTEMPT_OUTLASTS_THE_DEADLINE.with_place(DEADLINE, property.span()),
         );
     }
+}
+
+/// Returns the `days(2)` in `sleep(cx, days(2)).await` or in `signal::<Vote>(cx).within(days(2)).await`.
+fn duration_of(wait: &ExprAwait) -> Option<&Expr> {
+    if let Some((path, call)) = called(wait)
+        && ends_in(path, &["sleep"])
+        && let Some(duration) = call.args.get(1)
+    {
+        return Some(duration);
+    }
+    let (limit, _) = signal_wait(wait)?;
+    limit.args.first()
 }
 
 /// Returns the call of `within` and the `Vote` in `signal::<Vote>(cx).any().within(days(2)).await`.
