@@ -3,32 +3,13 @@
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::StepModel;
+use crate::parse::Settings;
 use crate::syntax::mentions;
 use syn::{Expr, ExprLit, Lit};
 
 pub(super) fn check(step: &StepModel, errors: &mut Errors) {
     let settings = &step.settings;
-    if let (Some(at), Some(amount)) = (settings.get("amount"), settings.inside("amount")) {
-        let values: Vec<&Expr> = ["value", "currency"].into_iter().filter_map(|name| amount.expression(name)).collect();
-        if settings.has("read_only") {
-            errors.at(at, messages::READ_ONLY_AMOUNT);
-        } else if values.len() < 2 && !amount.has_unread() {
-            errors.at(at, messages::AMOUNT_INCOMPLETE);
-        }
-        if let Some(no_undo) = settings.get("no_undo") {
-            errors.warn(no_undo.span(), messages::MONEY_MAY_STAY);
-        }
-        if let Some(Expr::Lit(ExprLit { lit, .. })) = amount.expression("currency")
-            && !matches!(lit, Lit::Str(text) if !text.value().trim().is_empty())
-        {
-            errors.at(lit, messages::BAD_CURRENCY);
-        }
-        for name in settings.names("redact").into_iter().flatten().map(ToString::to_string) {
-            if let Some(value) = values.iter().find(|value| mentions(value, &name)) {
-                errors.at(value, messages::amount_is_redacted(&name));
-            }
-        }
-    }
+    check_amount(settings, errors);
     if let Some(above) = settings.get_inside("approval", "above")
         && !settings.has("amount")
         && !settings.mentioned("amount")
@@ -42,19 +23,47 @@ pub(super) fn check(step: &StepModel, errors: &mut Errors) {
     }
 }
 
+/// Checks `amount(value = .., currency = ..)`, if the step declares it.
+fn check_amount(settings: &Settings, errors: &mut Errors) {
+    let (Some(at), Some(amount)) = (settings.get("amount"), settings.inside("amount")) else { return };
+    let values: Vec<&Expr> = ["value", "currency"].into_iter().filter_map(|name| amount.expression(name)).collect();
+    if settings.has("read_only") {
+        errors.at(at, messages::READ_ONLY_AMOUNT);
+    } else if values.len() < 2 && !amount.has_unread() {
+        errors.at(at, messages::AMOUNT_INCOMPLETE);
+    }
+    if let Some(no_undo) = settings.get("no_undo") {
+        errors.warn(no_undo.span(), messages::MONEY_MAY_STAY);
+    }
+    if let Some(Expr::Lit(ExprLit { lit, .. })) = amount.expression("currency")
+        && !matches!(lit, Lit::Str(text) if !text.value().trim().is_empty())
+    {
+        errors.at(lit, messages::BAD_CURRENCY);
+    }
+    // An amount is stored in clear text, so it must not be computed from a redacted input.
+    for redacted in settings.names("redact").into_iter().flatten().map(ToString::to_string) {
+        if let Some(value) = values.iter().find(|value| mentions(value, &redacted)) {
+            errors.at(value, messages::amount_is_redacted(&redacted));
+        }
+    }
+}
+
 fn link_error(link: &str) -> Option<&'static str> {
     let rest = link.strip_prefix("https://").or_else(|| link.strip_prefix("http://")).unwrap_or_default();
     let (host, path) = rest.split_once(['/', '?', '#']).unwrap_or((rest, ""));
     if host.is_empty() || link.contains(|character: char| character.is_whitespace() || character.is_control()) {
-        Some(messages::BAD_LINK)
-    } else if host.contains(['{', '}']) {
-        // `{reference}` comes from the remote service, which must not be able to choose the host.
-        Some(messages::LINK_WITH_VARIABLE_HOST)
-    } else {
-        let known = ["{key}", "{short_key}", "{uuid_key}", "{reference}"];
-        let rest = known.iter().fold(path.to_owned(), |path, name| path.replace(name, ""));
-        rest.contains(['{', '}']).then_some(messages::LINK_PLACEHOLDER)
+        return Some(messages::BAD_LINK);
     }
+    // `{reference}` comes from the remote service, which must not be able to choose the host.
+    if host.contains(['{', '}']) {
+        return Some(messages::LINK_WITH_VARIABLE_HOST);
+    }
+    let placeholders = ["{key}", "{short_key}", "{uuid_key}", "{reference}"];
+    let without_placeholders = placeholders.iter().fold(path.to_owned(), |path, name| path.replace(name, ""));
+    if without_placeholders.contains(['{', '}']) {
+        return Some(messages::LINK_PLACEHOLDER);
+    }
+    None
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@
 //! because the receiver's type is unknown.
 
 use crate::errors::Errors;
-use crate::messages::{self, ORDER, TIME};
+use crate::messages::{self, ORDER, Replayed, TIME};
 use crate::model::{all_names, names};
 use crate::source::{Imports, declares_type, segments, substitute};
 use crate::syntax::{as_ident, as_path, ends_in, is_one_of, last_ident, type_ident, typed_inputs};
@@ -39,6 +39,23 @@ struct Finder<'a> {
     times: Vec<String>,
 }
 
+impl Finder<'_> {
+    /// Returns the replacement if the path is forbidden, either as it is written or through an import.
+    fn substitute_for(&self, path: &ExprPath) -> Option<&'static Replayed> {
+        let names = segments(path);
+        // `Timestamp::now()` is allowed if the file declares a `Timestamp` of its own.
+        let is_users_type = || path.qself.is_none() && declares_type(&path.path.segments[0].ident);
+        if let Some(substitute) = substitute(&names)
+            && !is_users_type()
+        {
+            return Some(substitute);
+        }
+        let substitute = self.imports.substitute(&names)?;
+        let is_shadowed_by_variable = self.bound.contains(&names[0]);
+        if is_shadowed_by_variable { None } else { Some(substitute) }
+    }
+}
+
 impl Visit<'_> for Finder<'_> {
     fn visit_stmt(&mut self, statement: &Stmt) {
         match statement {
@@ -48,14 +65,7 @@ impl Visit<'_> for Finder<'_> {
         }
     }
     fn visit_expr_path(&mut self, path: &ExprPath) {
-        let names = segments(path);
-        let is_users_type = || path.qself.is_none() && declares_type(&path.path.segments[0].ident);
-        let is_shadowed = || self.bound.contains(&names[0]);
-        let substitute = match substitute(&names) {
-            Some(substitute) if !is_users_type() => Some(substitute),
-            _ => self.imports.substitute(&names).filter(|_| !is_shadowed()),
-        };
-        if let Some(substitute) = substitute {
+        if let Some(substitute) = self.substitute_for(path) {
             self.errors.at(path, messages::forbidden(path, substitute));
         }
         visit::visit_expr_path(self, path);
@@ -127,11 +137,13 @@ fn check_tokens(tokens: TokenStream, errors: &mut Errors) {
     path.report(errors);
 }
 
+/// Collects the tokens of one path, such as `SystemTime::now`, from the arguments of a macro.
 #[derive(Default)]
 struct PathBuilder {
     after_dot: bool,
     names: Vec<String>,
     tokens: TokenStream,
+    /// The colons after the last name. Two of them mean that the next name continues the path.
     colons: Vec<TokenTree>,
 }
 

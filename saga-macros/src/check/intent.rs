@@ -35,7 +35,8 @@ pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
     let once = step.settings.named("once").map(|key| (&key.value, messages::ONCE_KEY_VARIES));
     let limit = step.settings.expression("limit_key").map(|key| (key, messages::LIMIT_KEY_VARIES));
     for (key, message) in once.into_iter().chain(limit) {
-        // The remedies for a body, such as the journaled time, would still give each run its own key.
+        // The errors for a body suggest replacements such as the journaled time, which would still give each run its
+        // own key. So discard those errors, and report one about the key.
         let mut found = Errors::default();
         super::forbidden::check(&step.item.signature, &syn::parse_quote!({ #key }), &mut found);
         if !found.is_empty() {

@@ -15,7 +15,7 @@ use syn::{Block, Expr, ExprCall, Ident, Macro, Pat, PatIdent, Signature, Stmt, T
 pub(super) fn check(handle: &Ident, signature: &Signature, body: &Block, errors: &mut Errors) {
     let mut requests = Requests { handle, errors };
     for input in typed_inputs(signature).filter(|input| is_reply(&input.ty)) {
-        requests.bound(&input.pat, |paths| paths.statements(&body.stmts));
+        requests.check_binding(&input.pat, |paths| paths.statements(&body.stmts));
     }
     requests.visit_block(body);
 }
@@ -33,12 +33,12 @@ struct Requests<'a> {
 
 impl Requests<'_> {
     /// Checks the reply that a pattern binds. `is_used` walks the scope of the binding.
-    fn bound(&mut self, pat: &Pat, is_used: impl FnOnce(&mut Paths<'_>) -> bool) {
+    fn check_binding(&mut self, pat: &Pat, is_used: impl FnOnce(&mut Paths<'_>) -> bool) {
         match pat {
-            Pat::TupleStruct(some) if some.elems.len() == 1 => self.bound(&some.elems[0], is_used),
-            Pat::Tuple(both) if both.elems.len() == 2 => self.bound(&both.elems[1], is_used),
-            Pat::Type(typed) => self.bound(&typed.pat, is_used),
-            Pat::Guard(guarded) => self.bound(&guarded.pat, is_used),
+            Pat::TupleStruct(some) if some.elems.len() == 1 => self.check_binding(&some.elems[0], is_used),
+            Pat::Tuple(both) if both.elems.len() == 2 => self.check_binding(&both.elems[1], is_used),
+            Pat::Type(typed) => self.check_binding(&typed.pat, is_used),
+            Pat::Guard(guarded) => self.check_binding(&guarded.pat, is_used),
             Pat::Wild(_) | Pat::Rest(_) => self.errors.at(pat, messages::REPLY_DROPPED),
             Pat::Ident(reply) if reply.ident != "None" => {
                 let mut paths =
@@ -51,10 +51,11 @@ impl Requests<'_> {
         }
     }
 
-    fn condition(&mut self, condition: &Expr, then: &Block) {
+    /// Checks the replies that the condition of an `if let` or a `while let` binds for the block `then`.
+    fn check_condition(&mut self, condition: &Expr, then: &Block) {
         match condition {
             Expr::Let(binding) if gives_a_request(&binding.expr) => {
-                self.bound(&binding.pat, |paths| paths.statements(&then.stmts));
+                self.check_binding(&binding.pat, |paths| paths.statements(&then.stmts));
             }
             Expr::Let(binding) => self.check_unpacked(&binding.pat, &then.stmts),
             _ => {}
@@ -68,7 +69,7 @@ impl Requests<'_> {
             let mut later = Names::default();
             scope.iter().for_each(|statement| later.visit_stmt(statement));
             if later.answered.contains(&name.ident) {
-                self.bound(&Pat::Ident(name.clone()), |paths| paths.statements(scope));
+                self.check_binding(&Pat::Ident(name.clone()), |paths| paths.statements(scope));
             }
         }
     }
@@ -101,7 +102,7 @@ impl Visit<'_> for Requests<'_> {
         for (index, statement) in block.stmts.iter().enumerate() {
             match statement {
                 Stmt::Local(local) if local.init.as_ref().is_some_and(|init| gives_a_request(&init.expr)) => {
-                    self.bound(&local.pat, |paths| paths.statements(&block.stmts[index + 1..]));
+                    self.check_binding(&local.pat, |paths| paths.statements(&block.stmts[index + 1..]));
                 }
                 Stmt::Local(local) if local.init.is_some() => {
                     self.check_unpacked(&local.pat, &block.stmts[index + 1..])
@@ -117,14 +118,14 @@ impl Visit<'_> for Requests<'_> {
 
     fn visit_expr(&mut self, expr: &Expr) {
         match expr {
-            Expr::If(choice) => self.condition(&choice.cond, &choice.then_branch),
-            Expr::While(loop_expr) => self.condition(&loop_expr.cond, &loop_expr.body),
+            Expr::If(choice) => self.check_condition(&choice.cond, &choice.then_branch),
+            Expr::While(loop_expr) => self.check_condition(&loop_expr.cond, &loop_expr.body),
             Expr::Match(choice) if gives_a_request(&choice.expr) => {
                 // After an arm that matches every request, `_` stands for `None`.
                 for (index, arm) in choice.arms.iter().enumerate() {
                     let is_taken = choice.arms[..index].iter().any(|earlier| crate::model::cover(&earlier.pat).all_ok);
                     if !is_taken {
-                        self.bound(&arm.pat, |paths| paths.expr(&arm.body));
+                        self.check_binding(&arm.pat, |paths| paths.expr(&arm.body));
                     }
                 }
             }
@@ -182,13 +183,17 @@ impl Paths<'_> {
     /// Returns whether every path through the statements uses the reply.
     fn statements(&mut self, statements: &[Stmt]) -> bool {
         statements.iter().any(|statement| match statement {
-            Stmt::Local(local) => local.init.as_ref().is_some_and(|init| {
-                let is_used = self.expr(&init.expr);
-                if let (false, Some((_, otherwise))) = (is_used, &init.diverge) {
+            Stmt::Local(local) => {
+                let Some(init) = &local.init else { return false };
+                if self.expr(&init.expr) {
+                    return true;
+                }
+                // The `else` of a `let .. else` diverges, so it is walked only to report its exits.
+                if let Some((_, otherwise)) = &init.diverge {
                     self.expr(otherwise);
                 }
-                is_used
-            }),
+                false
+            }
             Stmt::Expr(expr, _) => self.expr(expr),
             Stmt::Macro(call) => self.is_used_in_macro(&call.mac),
             Stmt::Item(_) => false,
@@ -202,15 +207,8 @@ impl Paths<'_> {
             Expr::Path(path) => path.path.is_ident(self.reply),
             Expr::Reference(borrowed) if matches!(&*borrowed.expr, Expr::Path(_)) => false,
             Expr::Block(block) if block.label.is_none() => self.statements(&block.block.stmts),
-            // `&` does not short-circuit, so the exits of both branches are reported.
-            Expr::If(choice) => {
-                self.expr(&choice.cond)
-                    || self.statements(&choice.then_branch.stmts)
-                        & choice.else_branch.as_ref().is_some_and(|(_, otherwise)| self.expr(otherwise))
-            }
-            Expr::Match(choice) => {
-                self.expr(&choice.expr) || choice.arms.iter().filter(|arm| !self.expr(&arm.body)).count() == 0
-            }
+            Expr::If(choice) => self.expr(&choice.cond) || self.both_branches(choice),
+            Expr::Match(choice) => self.expr(&choice.expr) || self.all_arms(choice),
             Expr::Loop(syn::ExprLoop { body, .. }) | Expr::Block(syn::ExprBlock { block: body, .. }) => {
                 self.walk_loop(body);
                 mentions(body, &self.reply.to_string())
@@ -229,18 +227,36 @@ impl Paths<'_> {
         }
     }
 
+    /// Returns whether both branches use the reply. Always walks both, so that the exits of both are reported.
+    fn both_branches(&mut self, choice: &syn::ExprIf) -> bool {
+        let is_used_in_then = self.statements(&choice.then_branch.stmts);
+        let is_used_in_else = choice.else_branch.as_ref().is_some_and(|(_, otherwise)| self.expr(otherwise));
+        is_used_in_then && is_used_in_else
+    }
+
+    /// Returns whether every arm uses the reply. Always walks all arms, so that the exits of all are reported.
+    fn all_arms(&mut self, choice: &syn::ExprMatch) -> bool {
+        let mut is_used_in_all = true;
+        for arm in &choice.arms {
+            is_used_in_all &= self.expr(&arm.body);
+        }
+        is_used_in_all
+    }
+
     fn walk_loop(&mut self, body: &Block) {
         self.loops += 1;
         self.statements(&body.stmts);
         self.loops -= 1;
     }
 
+    /// Returns whether an operand of the expression uses the reply.
     fn subexpressions(&mut self, expr: &Expr) -> bool {
         let outer = std::mem::take(&mut self.used);
         visit::visit_expr(self, expr);
         std::mem::replace(&mut self.used, outer)
     }
 
+    /// Reports an exit that leaves the request unanswered. Returns `true`, so that the path gets no second error.
     fn report_exit(&mut self, at: impl ToTokens) -> bool {
         self.errors.at(at, messages::left_unanswered(self.reply));
         true
@@ -254,8 +270,8 @@ impl Paths<'_> {
         branches.blocks().iter().any(|block| {
             let mut names = Names::default();
             names.visit_block(block);
-            let is_own = names.bound.contains(self.reply) && !names.answered.contains(self.reply);
-            if is_own || !mentions(block, &self.reply.to_string()) {
+            let is_shadowed = names.bound.contains(self.reply) && !names.answered.contains(self.reply);
+            if is_shadowed || !mentions(block, &self.reply.to_string()) {
                 return false;
             }
             if branches.race(mac) {

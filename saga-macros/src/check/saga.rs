@@ -32,10 +32,12 @@ pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
         forbidden::check_input(&input.ty, errors);
     }
     for name in saga.settings.names("reveal").into_iter().flatten() {
-        match (saga.inputs.iter().any(|input| input.name == *name), REVEALABLE.iter().any(|word| name == word)) {
-            (false, false) => errors.at(name, messages::reveals_nothing(name)),
-            (true, true) => errors.at(name, messages::reveals_two_things(name)),
-            _ => {}
+        let is_input = saga.inputs.iter().any(|input| input.name == *name);
+        let is_keyword = REVEALABLE.iter().any(|word| name == word);
+        if is_input && is_keyword {
+            errors.at(name, messages::reveals_two_things(name));
+        } else if !is_input && !is_keyword {
+            errors.at(name, messages::reveals_nothing(name));
         }
     }
     body(saga, errors);
@@ -59,7 +61,9 @@ fn body(saga: &SagaModel, errors: &mut Errors) -> PartFacts {
     if let Some(body) = &saga.body {
         forbidden::check(signature, body, errors);
         // The remaining checks assume a body without errors.
-        if let Some(handle) = saga.handle.as_ref().filter(|_| errors.is_empty()) {
+        if let Some(handle) = &saga.handle
+            && errors.is_empty()
+        {
             replies::check(handle, signature, body, errors);
             requests_as_signals(saga, errors);
             facts = lints::check_body(saga, handle, body, errors);
@@ -75,6 +79,7 @@ fn body(saga: &SagaModel, errors: &mut Errors) -> PartFacts {
     facts
 }
 
+/// Reports a `signal::<M>(cx)` whose `M` is a request. That wait would consume the request without answering it.
 fn requests_as_signals(saga: &SagaModel, errors: &mut Errors) {
     let requests = saga.graph.requests();
     for node in &saga.graph.nodes {
