@@ -1,4 +1,4 @@
-//! Walks the branching macros.
+//! Walks the branching macros: `join!`, `all!`, `first!` and `undo_on_error!`.
 
 use super::evidence::{Holds, settle};
 use super::sides::MAX_PATHS;
@@ -27,7 +27,9 @@ impl Walk<'_> {
         } else {
             self.check_shared_variables(branches);
         }
-        if let (Branches::Join(blocks), true) = (branches, is_block(mac)) {
+        if let Branches::Join(blocks) = branches
+            && is_block(mac)
+        {
             return self.undo_on_error_block(&blocks[0], mac, from);
         }
         if branches.race(mac) {
@@ -42,11 +44,9 @@ impl Walk<'_> {
         self.graph.forks.push(Fork { nodes: fork + 1..self.graph.nodes.len(), is_per_item, is_first: is_first(mac) });
         let name = mac.path.segments.last().map(|last| format!("{}!", last.ident)).unwrap_or_default();
         self.add_compound(fork, name, mac.path.to_token_stream(), &mac.tokens);
-        match holds {
-            // A per-item `first!` returns one value, not a list.
-            _ if is_first(mac) && is_per_item => (outcome, Holds::Nothing),
-            holds => (outcome, holds.wrapped()),
-        }
+        // A per-item `first!` returns one value, not a list.
+        let holds = if is_first(mac) && is_per_item { Holds::Nothing } else { holds.wrapped() };
+        (outcome, holds)
     }
 
     /// Walks an `undo_on_error!` block. All its errors pass through one node, at which its calls are undone.
@@ -89,7 +89,8 @@ impl Walk<'_> {
                 let results = blocks.iter().filter(|block| returned_result(block).is_some()).count();
                 self.needs_precise |= results > 0;
                 // Each branch that returns a step's `Result` doubles the number of combinations of `Ok` and `Err`.
-                let ok = if self.reading == Reading::Precise && results > 0 && 1 << results <= MAX_PATHS {
+                let splits_by_side = self.reading == Reading::Precise && results > 0;
+                let ok = if splits_by_side && 1 << results <= MAX_PATHS {
                     let ended =
                         blocks.iter().map(|block| self.branch_by_side(block, fork, &mut failed, &mut values)).collect();
                     self.joined(ended)
@@ -106,7 +107,7 @@ impl Walk<'_> {
                 self.needs_precise |= runs_at_least_once;
                 let may_be_empty = !runs_at_least_once || self.reading == Reading::Recorded;
                 // With an empty list, control passes from the fork straight to the end of the branch.
-                let none = if may_be_empty { vec![exit(fork)] } else { Frontier::new() };
+                let bypass = if may_be_empty { vec![exit(fork)] } else { Frontier::new() };
                 let end = self.scoped(|walk| {
                     for name in bindings::names(item) {
                         walk.known.holding.remove(&name);
@@ -116,12 +117,14 @@ impl Walk<'_> {
                     let outer = walk.loop_names.len();
                     // If an enclosing loop passes the same list each time, it repeats the same work, so the item does
                     // not count as varying.
-                    if walk.scopes.is_empty() || !walk.repeats(items) || walk.uses_mutable(items) {
+                    let is_same_list_each_time =
+                        !walk.scopes.is_empty() && walk.repeats(items) && !walk.uses_mutable(items);
+                    if !is_same_list_each_time {
                         walk.loop_names.extend(bindings::names(item));
                     }
                     let outer_names =
                         walk.item_names.replace([bindings::names(item), bindings::all_names(branch)].concat());
-                    let end = walk.branch_to_end(branch, fork, none, &mut failed, &mut values);
+                    let end = walk.branch_to_end(branch, fork, bypass, &mut failed, &mut values);
                     walk.item_names = outer_names;
                     walk.loop_names.truncate(outer);
                     end
@@ -146,6 +149,7 @@ impl Walk<'_> {
         let Some(result) = returned_result(block) else {
             return vec![(None, self.branch_to_end(block, fork, Frontier::new(), failed, values))];
         };
+        // Walk the branch without its outer `Ok(..)`, so that the sides of the tail are those of the step.
         let mut bare = block.clone();
         bare.stmts.pop();
         bare.stmts.push(Stmt::Expr(result.clone(), None));
@@ -163,22 +167,27 @@ impl Walk<'_> {
 
     /// Adds a `Joined` node for each combination of branch ends.
     fn joined(&mut self, branches: Vec<Vec<(Option<bool>, Exit)>>) -> Frontier {
+        // Each combination has the side and the end of every branch so far.
         let mut combinations: Vec<(Vec<Option<bool>>, Frontier)> = vec![Default::default()];
         for ends in branches {
-            let each = |(sides, from): &(Vec<Option<bool>>, Frontier)| {
-                let with = |(side, end): &(Option<bool>, Exit)| {
-                    ([sides.as_slice(), &[*side]].concat(), [from.as_slice(), std::slice::from_ref(end)].concat())
-                };
-                ends.iter().map(with).collect::<Vec<_>>()
-            };
-            combinations = combinations.iter().flat_map(each).collect();
+            let mut extended = Vec::new();
+            for combination in &combinations {
+                for (side, end) in &ends {
+                    let (mut sides, mut from) = combination.clone();
+                    sides.push(*side);
+                    from.push(end.clone());
+                    extended.push((sides, from));
+                }
+            }
+            combinations = extended;
         }
-        let place = |(sides, from)| {
+        let mut exits = Frontier::new();
+        for (sides, from) in combinations {
             let joined = self.graph.pass_through(Kind::Joined, from);
             self.branch_sides.insert(joined.from, sides);
-            joined
-        };
-        combinations.into_iter().map(place).collect()
+            exits.push(joined);
+        }
+        exits
     }
 
     /// Walks a branch, and returns the exit of its end node, to which the exits in `done` also lead. Adds its failing

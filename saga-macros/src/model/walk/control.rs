@@ -9,7 +9,7 @@ use crate::model::conditional;
 use crate::model::graph::{Exit, Frontier, Kind, Outcome, label};
 use crate::model::jumps::{self, Awaits};
 use crate::model::patterns::{cover, fit};
-use crate::syntax::{mentions, split_guard};
+use crate::syntax::{is_one_of, mentions, split_guard};
 use quote::ToTokens;
 use std::collections::HashSet;
 use syn::visit::Visit;
@@ -24,24 +24,19 @@ impl Walk<'_> {
         }
         let first_new = self.graph.nodes.len();
         // Only an `if` whose branches await or jump is visible in the graph.
-        let leaves = jumps::in_block(&if_expr.then_branch, 0)
+        let awaits_or_jumps = jumps::in_block(&if_expr.then_branch, 0)
             || if_expr.else_branch.as_ref().is_some_and(|(_, else_branch)| jumps::in_expr(else_branch));
         // The condition's bindings are in scope only in the `then` block.
         let (mut outcome, no) = self.scoped(|walk| {
             let (mut yes, mut no) = walk.condition(&if_expr.cond, from);
-            if leaves {
-                match &*if_expr.cond {
-                    Expr::Let(_) | Expr::Binary(_)
-                        if yes.iter().all(|exit| walk.leaves_a_new_call(exit, first_new)) => {}
-                    _ if splits(&yes, &no) => {}
-                    cond => {
-                        let node = walk.graph.place(
-                            Kind::Branch(label(cond)),
-                            if_expr.if_token.to_token_stream(),
-                            [&yes[..], &no].concat(),
-                        );
-                        (yes, no) = (vec![exit_through(&yes, node)], vec![exit_through(&no, node)]);
-                    }
+            if awaits_or_jumps {
+                let can_label_call_edges = matches!(*if_expr.cond, Expr::Let(_) | Expr::Binary(_))
+                    && yes.iter().all(|exit| walk.leaves_a_new_call(exit, first_new));
+                if !can_label_call_edges && !splits(&yes, &no) {
+                    let kind = Kind::Branch(label(&*if_expr.cond));
+                    let node = walk.graph.place(kind, if_expr.if_token.to_token_stream(), [&yes[..], &no].concat());
+                    yes = vec![exit_through(&yes, node)];
+                    no = vec![exit_through(&no, node)];
                 }
                 if let Expr::Let(condition) = &*if_expr.cond {
                     label_all(&mut yes, &label(&condition.pat));
@@ -84,7 +79,7 @@ impl Walk<'_> {
                 (no, yes)
             }
             Expr::Paren(inner) => self.condition(&inner.expr, from),
-            Expr::MethodCall(call) if call.args.is_empty() && (call.method == "is_ok" || call.method == "is_err") => {
+            Expr::MethodCall(call) if call.args.is_empty() && is_one_of(&call.method, &["is_ok", "is_err"]) => {
                 let Outcome { mut ok, mut err, other } = self.expr(&call.receiver, from);
                 ok.extend(other.iter().cloned());
                 err.extend(other);
@@ -99,6 +94,7 @@ impl Walk<'_> {
                     let Outcome { ok, err, other } = value;
                     return ([ok, other.clone()].concat(), [err, other].concat());
                 }
+                // If the condition is a `since`, each exit records the answer under which it is taken.
                 let after = value.all();
                 let answering = |answer| {
                     let guard = since_number(cond).map(|version| (version, answer));
@@ -116,9 +112,10 @@ impl Walk<'_> {
         let first_new = self.graph.nodes.len();
         let mut value = self.expr(&match_expr.expr, from);
         // As for an `if`, add a branch node only if an arm awaits or jumps, and the flow is not yet split.
-        let leaves = match_expr.arms.iter().any(|arm| jumps::in_expr(&arm.body));
-        let direct = value.exits().all(|exit| self.leaves_a_new_call(exit, first_new));
-        if leaves && !direct && value.ok.is_empty() && value.err.is_empty() {
+        let awaits_or_jumps = match_expr.arms.iter().any(|arm| jumps::in_expr(&arm.body));
+        let can_label_call_edges = value.exits().all(|exit| self.leaves_a_new_call(exit, first_new));
+        let needs_branch_node = awaits_or_jumps && !can_label_call_edges && !value.has_known_side();
+        if needs_branch_node {
             let branch = self.graph.place(
                 Kind::Branch(label(&match_expr.expr)),
                 match_expr.match_token.to_token_stream(),
@@ -130,18 +127,18 @@ impl Walk<'_> {
         let holds = self.held(&match_expr.expr);
         for (index, arm) in match_expr.arms.iter().enumerate() {
             let (mut taken, _) = split_by_pattern(value.clone(), split_guard(&arm.pat).0);
-            if leaves {
+            if awaits_or_jumps {
                 label_all(&mut taken, &label(&arm.pat));
             }
             let (body, after_guard) = self.arm(match_expr, index, &holds, taken);
             outcome.join(body);
             value.other.extend(after_guard.into_iter().flatten());
             let cover = cover(&arm.pat);
-            let conditional = conditional::cfg(&arm.attrs).is_some();
-            if cover.all_ok && !conditional {
+            let has_cfg = conditional::cfg(&arm.attrs).is_some();
+            if cover.all_ok && !has_cfg {
                 value.ok.clear();
             }
-            if cover.all_err && !conditional {
+            if cover.all_err && !has_cfg {
                 value.err.clear();
             }
         }
@@ -153,14 +150,14 @@ impl Walk<'_> {
         let mut outcome = Outcome::default();
         let holds = self.held(&match_expr.expr);
         for (index, arm) in match_expr.arms.iter().enumerate() {
-            let conditional = conditional::cfg(&arm.attrs).is_some();
+            let has_cfg = conditional::cfg(&arm.attrs).is_some();
             let mut taken = Frontier::new();
             for (sides, from) in &mut cases {
                 let fit = fit(&arm.pat, sides);
                 if fit.may {
                     taken.extend(from.clone());
                 }
-                if fit.must && !conditional {
+                if fit.must && !has_cfg {
                     from.clear();
                 }
             }
@@ -221,12 +218,16 @@ impl Walk<'_> {
             let mut bound = Vec::new();
             if let Expr::Let(let_expr) = &*loop_expr.cond {
                 bound = names(&let_expr.pat);
-                list.iter().for_each(|(_, list)| walk.bind_evidence(&let_expr.pat, list.item().wrapped()));
+                if let Some((_, list)) = &list {
+                    walk.bind_evidence(&let_expr.pat, list.item().wrapped());
+                }
             }
             (walk.iteration(&loop_expr.body, bound, yes), no)
         });
         self.graph.connect(end, head);
-        list.iter().for_each(|(_, list)| settle(&mut no, &self.drained(list, head, head)));
+        if let Some((_, list)) = &list {
+            settle(&mut no, &self.drained(list, head, head));
+        }
         let mut outcome = self.exit_scope();
         outcome.other.extend(no);
         outcome

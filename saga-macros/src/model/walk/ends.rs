@@ -26,7 +26,7 @@ impl Walk<'_> {
 
     /// Walks `continue_as_new(cx, this_saga(..)).await`, which never returns.
     pub(super) fn continue_as_new(&mut self, at: &syn::ExprPath, start: Option<&Expr>, from: Frontier) -> Outcome {
-        if !self.branch_ends.is_empty() {
+        if self.is_in_a_branch() {
             self.errors.at(at, messages::TURN_ENDS_IN_A_BRANCH);
         }
         let next_input = |(argument, parameter): (&Expr, &Option<syn::Ident>)| {
@@ -48,29 +48,38 @@ impl Walk<'_> {
 
     /// Rejects a saga that returns a step's result unchanged, because that contains evidence.
     pub(super) fn reject_returned_evidence(&mut self, value: &Expr) {
-        if let Expr::Await(wait) = value
-            && let Some((step, call)) = called(wait)
-            && step.segments.last().is_some_and(|last| last.arguments.is_none())
-            && !ends_in(step, &["child", "undo", "continue_as_new", "again"])
-            && is_handle(call.args.first(), self.handle)
-            && self.branch_ends.is_empty()
-            && !self.context.is_part
-            && !is_among(step, self.context.parts)
-        {
+        if self.context.is_part || self.is_in_a_branch() {
+            return;
+        }
+        let Expr::Await(wait) = value else { return };
+        let Some((callee, call)) = called(wait) else { return };
+        let has_no_generics = callee.segments.last().is_some_and(|last| last.arguments.is_none());
+        let is_built_in = ends_in(callee, &["child", "undo", "continue_as_new", "again"]);
+        let may_be_a_step = has_no_generics && !is_built_in && !is_among(callee, self.context.parts);
+        if may_be_a_step && is_handle(call.args.first(), self.handle) {
             self.inline_errors.instead_of(value, value, messages::EVIDENCE_RETURNED);
         }
     }
 
     /// Records the calls whose evidence a part returns.
     pub(super) fn record_returned_evidence(&mut self, holds: &Holds) {
-        for (field, holds) in holds.fields().into_iter().filter(|_| self.context.is_part && self.branch_ends.is_empty())
-        {
-            for returned in holds.settles().into_iter().map(|settle| (settle.source, field.clone())) {
-                if !matches!(returned.0, Source::Step(_)) && !self.graph.returned.contains(&returned) {
+        if !self.context.is_part || self.is_in_a_branch() {
+            return;
+        }
+        for (field, holds) in holds.fields() {
+            for settle in holds.settles() {
+                let is_from_parameter = matches!(settle.source, Source::Step(_));
+                let returned = (settle.source, field.clone());
+                if !is_from_parameter && !self.graph.returned.contains(&returned) {
                     self.graph.returned.push(returned);
                 }
             }
         }
+    }
+
+    /// Returns whether `?` and `return` would end a branch or an `undo_on_error!` block instead of the body.
+    fn is_in_a_branch(&self) -> bool {
+        !self.branch_ends.is_empty()
     }
 
     /// Ends the body or branch with this value.

@@ -159,7 +159,8 @@ impl Holds {
         match (self, other) {
             (Holds::Nothing, one) | (one, Holds::Nothing) => one,
             (Holds::Evidence { mut sources, is_item }, Holds::Evidence { sources: more, is_item: other }) => {
-                sources.extend(more.into_iter().filter(|source| !sources.contains(source)).collect::<Vec<_>>());
+                let new_sources: Vec<_> = more.into_iter().filter(|source| !sources.contains(source)).collect();
+                sources.extend(new_sources);
                 Holds::Evidence { sources, is_item: is_item || other }
             }
             (Holds::Attempt(one), Holds::Attempt(other)) => Holds::Attempt(both(one, other)),
@@ -212,10 +213,11 @@ impl Holds {
 
     /// Returns the effects that were never applied if the value matches `pat` and none of `earlier`.
     pub(super) fn absent(&self, earlier: &[&Pat], pat: Option<&Pat>) -> Vec<Settle> {
-        let is_empty = pat.is_some_and(|pat| !cover(pat).ok) || earlier.iter().any(|pat| cover(pat).all_ok);
+        let matches_only_err = pat.is_some_and(|pat| !cover(pat).ok);
+        let is_err_or_none = matches_only_err || earlier.iter().any(|pat| cover(pat).all_ok);
         match self {
             // A part may return `None` although its effect exists. The engine finds that case.
-            Holds::Attempt(_) | Holds::OfPart { .. } if is_empty => self.settles(),
+            Holds::Attempt(_) | Holds::OfPart { .. } if is_err_or_none => self.settles(),
             Holds::Attempt(inner) | Holds::Wrapped(inner) => match pat.and_then(inside_ok) {
                 Some(pat) => {
                     let unguarded = earlier.iter().filter(|pat| !matches!(pat, Pat::Guard(_)));
@@ -223,24 +225,32 @@ impl Holds {
                 }
                 None => Vec::new(),
             },
-            Holds::Tuple(parts) if parts.len() <= 8 => {
-                // Try every combination of `Ok` and `Err`, with one bit per element and 1 for `Ok`. An element that is
-                // `Ok` in no combination that reaches this arm was never applied.
-                let sides = |bits: usize| (0..parts.len()).map(|part| Some(bits >> part & 1 == 1)).collect::<Vec<_>>();
-                let arrives = |bits: &usize| {
-                    pat.is_none_or(|pat| fit(pat, &sides(*bits)).may)
-                        && !earlier.iter().any(|pat| fit(pat, &sides(*bits)).must)
-                };
-                let may_be_ok = (0..1 << parts.len()).filter(arrives).fold(0, |any, bits| any | bits);
-                let refused = parts.iter().enumerate().filter(|(number, _)| may_be_ok >> number & 1 == 0);
-                refused
-                    .filter(|(_, part)| matches!(part, Holds::Attempt(_)))
-                    .flat_map(|(_, part)| part.settles())
-                    .collect()
-            }
+            Holds::Tuple(parts) if parts.len() <= 8 => absent_in_tuple(parts, earlier, pat),
             _ => Vec::new(),
         }
     }
+}
+
+/// Like [`Holds::absent`], for a tuple. In the arm `(Ok(seat), Err(_))`, for example, the second effect is absent.
+fn absent_in_tuple(elements: &[Holds], earlier: &[&Pat], pat: Option<&Pat>) -> Vec<Settle> {
+    // Try every combination of `Ok` and `Err`, with one bit per element and 1 for `Ok`. An element that is `Ok` in no
+    // combination that reaches this arm was never applied.
+    let is_ok = |bits: usize, index: usize| (bits >> index) & 1 == 1;
+    let mut may_be_ok = 0;
+    for bits in 0..1_usize << elements.len() {
+        let sides: Vec<Option<bool>> = (0..elements.len()).map(|index| Some(is_ok(bits, index))).collect();
+        let may_match = pat.is_none_or(|pat| fit(pat, &sides).may);
+        if may_match && !earlier.iter().any(|pat| fit(pat, &sides).must) {
+            may_be_ok |= bits;
+        }
+    }
+    let mut absent = Vec::new();
+    for (index, element) in elements.iter().enumerate() {
+        if !is_ok(may_be_ok, index) && matches!(element, Holds::Attempt(_)) {
+            absent.extend(element.settles());
+        }
+    }
+    absent
 }
 
 /// Returns the pattern inside `Ok(..)` or `Some(..)`.
@@ -338,11 +348,12 @@ impl Walk<'_> {
         let receiver = self.held(&call.receiver);
         let method = call.method.to_string();
         let argument = call.args.to_token_stream().to_string().replace(' ', "");
-        let keeps_ok =
-            method == "flatten" || method == "filter_map" && (argument == "Result::ok" || argument.ends_with(".ok()"));
+        let maps_to_ok = argument == "Result::ok" || argument.ends_with(".ok()");
+        let keeps_ok = method == "flatten" || (method == "filter_map" && maps_to_ok);
+        let drains_a_range = method == "drain" && argument != "..";
         match receiver {
             // On a list, these may omit items.
-            Holds::List(_) if method == "take" || method == "drain" && argument != ".." => Holds::Nothing,
+            Holds::List(_) if method == "take" || drains_a_range => Holds::Nothing,
             Holds::List(items) if keeps_ok => match *items {
                 Holds::Attempt(inner) | Holds::List(inner) => Holds::List(inner),
                 _ => Holds::Nothing,
@@ -364,12 +375,13 @@ impl Walk<'_> {
         }
     }
 
+    /// Updates the evidence in a variable that the expression empties, pushes to or assigns.
     fn track_mutation(&mut self, expr: &Expr) {
         match expr {
             _ if let Some(slot) = self.emptied_by(expr) => self.slots[slot].holds = None,
             Expr::MethodCall(call) if let Some(slot) = self.slot(&call.receiver) => {
-                let method = call.method.to_string();
-                if let (true, Some(added)) = (method == "push" || method == "push_back", call.args.first())
+                if is_one_of(&call.method, &["push", "push_back"])
+                    && let Some(added) = call.args.first()
                     && self.is_certain(added)
                 {
                     // If the body has no `break`, a loop pushes every item, so the target list holds all of the
@@ -396,12 +408,6 @@ impl Walk<'_> {
 
     /// Returns the slot from which the expression may remove evidence in a way that the walk does not follow.
     fn emptied_by(&self, expr: &Expr) -> Option<usize> {
-        let is_harmless = |call: &ExprMethodCall| {
-            !(is_one_of(&call.method, DROPPING) || is_one_of(&call.method, TAKING))
-                || self.handed_on.contains(&place_of(&call.method.to_token_stream()))
-                // These methods belong to the step's output, which is immutable.
-                || matches!(self.held(&call.receiver), Holds::Evidence { .. })
-        };
         let place = match expr {
             Expr::MethodCall(call) => &call.receiver,
             Expr::Reference(borrowed) if borrowed.mutability.is_some() => &borrowed.expr,
@@ -409,13 +415,31 @@ impl Walk<'_> {
             _ => return None,
         };
         let slot = *self.known.holding.get(&variable(place)?.to_string())?;
-        // Released versions accept a helper that borrows an element of a tuple.
-        let is_tuple = matches!(self.slots[slot].holds, Some(Holds::Tuple(_)));
-        let may_empty = self.slots[slot].is_mutable
-            && self.draining != Some(slot)
-            && (self.slot(place).is_some() || !is_tuple && !self.held(place).settles().is_empty())
-            && !matches!(expr, Expr::MethodCall(call) if is_harmless(call));
-        may_empty.then_some(slot)
+        if !self.slots[slot].is_mutable || self.draining == Some(slot) {
+            return None;
+        }
+        let is_whole_variable = self.slot(place).is_some();
+        if !is_whole_variable {
+            // Released versions accept a helper that borrows an element of a tuple.
+            let is_tuple = matches!(self.slots[slot].holds, Some(Holds::Tuple(_)));
+            if is_tuple || self.held(place).settles().is_empty() {
+                return None;
+            }
+        }
+        match expr {
+            Expr::MethodCall(call) if !self.may_lose_evidence(call) => None,
+            _ => Some(slot),
+        }
+    }
+
+    /// Returns whether the method may remove evidence from its receiver without handing it on to a step or an `undo`.
+    fn may_lose_evidence(&self, call: &ExprMethodCall) -> bool {
+        let removes = is_one_of(&call.method, DROPPING) || is_one_of(&call.method, TAKING);
+        if !removes || self.handed_on.contains(&place_of(&call.method.to_token_stream())) {
+            return false;
+        }
+        // A method that is called on a `Done<..>` belongs to the step's output, which is immutable.
+        !matches!(self.held(&call.receiver), Holds::Evidence { .. })
     }
 
     /// Returns whether every variable in `expr` that holds evidence reaches this point unconditionally from where it
@@ -434,7 +458,11 @@ impl Walk<'_> {
         let Expr::Let(let_expr) = condition else { return None };
         let Expr::MethodCall(call) = &*let_expr.expr else { return None };
         let takes_one = is_one_of(&call.method, &["pop", "pop_back", "pop_front", "next"]);
-        let slot = self.slot(&call.receiver).filter(|_| takes_one && cover(&let_expr.pat).all_ok)?;
+        let slot = self.slot(&call.receiver)?;
+        let takes_every_item = takes_one && cover(&let_expr.pat).all_ok;
+        if !takes_every_item {
+            return None;
+        }
         Some((slot, self.slots[slot].holds.clone()?))
     }
 
@@ -460,24 +488,29 @@ impl Walk<'_> {
             (Pat::Struct(parts), holds) => {
                 parts.fields.iter().for_each(|part| self.bind_evidence(&part.pat, holds.field(&written(&part.member))));
             }
-            // In `(Ok(done), Err(_)) | (Err(_), Ok(done))`, a name has one of several sources.
-            (Pat::Or(either), holds) => {
-                let mut all: Vec<Holds> = vec![Holds::Nothing; names(pat).len()];
-                for case in &either.cases {
-                    self.bind_evidence(case, holds.clone());
-                    for (name, all) in names(pat).iter().zip(&mut all) {
-                        let slot = self.known.holding.remove(name).and_then(|slot| self.slots[slot].holds.take());
-                        *all = std::mem::take(all).or(slot.unwrap_or_default());
-                    }
-                }
-                names(pat)
-                    .into_iter()
-                    .zip(all)
-                    .for_each(|(name, holds)| self.declare(name, holds, mentions(pat, "mut")));
-            }
+            (Pat::Or(either), holds) => self.bind_alternatives(pat, either, &holds),
             (pat, holds) => {
-                inside_ok(pat).into_iter().for_each(|inner| self.bind_evidence(inner, holds.clone().inner()))
+                if let Some(inner) = inside_ok(pat) {
+                    self.bind_evidence(inner, holds.inner());
+                }
             }
+        }
+    }
+
+    /// Binds `pat`, which is the or-pattern `either`. In `(Ok(done), Err(_)) | (Err(_), Ok(done))`, a name has one of
+    /// several sources, so each case is bound in turn and the results are merged.
+    fn bind_alternatives(&mut self, pat: &Pat, either: &syn::PatOr, holds: &Holds) {
+        let variables = names(pat);
+        let mut merged = vec![Holds::Nothing; variables.len()];
+        for case in &either.cases {
+            self.bind_evidence(case, holds.clone());
+            for (name, so_far) in variables.iter().zip(&mut merged) {
+                let in_case = self.known.holding.remove(name).and_then(|slot| self.slots[slot].holds.take());
+                *so_far = std::mem::take(so_far).or(in_case.unwrap_or_default());
+            }
+        }
+        for (name, holds) in variables.into_iter().zip(merged) {
+            self.declare(name, holds, mentions(pat, "mut"));
         }
     }
 
@@ -488,27 +521,6 @@ impl Walk<'_> {
 
     /// Returns the effects in `list` that a completed loop settles: those settled on every path from `head` to `end`.
     pub(super) fn drained(&self, list: &Holds, head: usize, end: usize) -> Vec<Settle> {
-        let is_settled_on_every_path = |settle: &Settle| {
-            let mut pending = vec![head];
-            let mut seen = vec![head];
-            while let Some(node) = pending.pop() {
-                let unsettled = self.graph.nodes[node]
-                    .next
-                    .iter()
-                    .filter(|edge| edge.settles.iter().all(|known| known.source != settle.source));
-                // Skip the edge that bypasses a per-item branch when the list is empty.
-                for edge in unsettled.filter(|edge| !(node == head && edge.to == end && end > head + 1)) {
-                    if edge.to == end {
-                        return false;
-                    }
-                    if edge.to > head && !seen.contains(&edge.to) {
-                        seen.push(edge.to);
-                        pending.push(edge.to);
-                    }
-                }
-            }
-            true
-        };
         if !matches!(list, Holds::List(_) | Holds::OfPart { .. }) {
             return Vec::new();
         }
@@ -520,6 +532,31 @@ impl Walk<'_> {
             let extent = whole.iter().find(|all| all.source == Source::Node(part))?.extent;
             Some(Settle { extent, ..settle.clone() })
         });
-        whole.iter().cloned().chain(fields).filter(is_settled_on_every_path).map(Settle::of_all).collect()
+        let candidates = whole.iter().cloned().chain(fields);
+        candidates.filter(|settle| self.is_settled_on_every_path(settle, head, end)).map(Settle::of_all).collect()
+    }
+
+    /// Searches for a path from `head` to `end` on which no edge settles the effect. Returns `true` if there is none.
+    fn is_settled_on_every_path(&self, settle: &Settle, head: usize, end: usize) -> bool {
+        let mut pending = vec![head];
+        let mut seen = vec![head];
+        while let Some(node) = pending.pop() {
+            for edge in &self.graph.nodes[node].next {
+                let settles_effect = edge.settles.iter().any(|known| known.source == settle.source);
+                // This edge bypasses a per-item branch when the list is empty, and then there is nothing to settle.
+                let is_bypass = node == head && edge.to == end && end > head + 1;
+                if settles_effect || is_bypass {
+                    continue;
+                }
+                if edge.to == end {
+                    return false;
+                }
+                if edge.to > head && !seen.contains(&edge.to) {
+                    seen.push(edge.to);
+                    pending.push(edge.to);
+                }
+            }
+        }
+        true
     }
 }

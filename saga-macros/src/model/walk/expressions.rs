@@ -48,13 +48,17 @@ impl Walk<'_> {
                 continue;
             }
             outcome = self.statement(statement, before);
-            if let (Some(_), Stmt::Local(local)) = (&skipped, statement) {
+            if skipped.is_some()
+                && let Stmt::Local(local) = statement
+            {
                 // If the statement is compiled out, the name keeps its earlier meaning.
                 self.forget(crate::model::bindings::names(&local.pat));
             }
             outcome.other.extend(skipped.into_iter().flatten());
             self.record_emptiness_check(statement);
-            if let Some(name) = self.assigned_by(statement).filter(|_| !rest.is_empty()) {
+            if !rest.is_empty()
+                && let Some(name) = self.assigned_by(statement)
+            {
                 let value = self.variable(&name, outcome.all());
                 return self.walk_each_side(&name, value, rest);
             }
@@ -127,7 +131,8 @@ impl Walk<'_> {
         match expr {
             Expr::Await(wait) => {
                 let (outcome, holds, is_compound) = self.awaited(wait, from);
-                (self.awaited, self.awaited_a_compound) = (holds, is_compound);
+                self.awaited = holds;
+                self.awaited_a_compound = is_compound;
                 outcome
             }
             Expr::Field(field) if self.report_unawaited(&field.base) => Outcome::unknown(from),

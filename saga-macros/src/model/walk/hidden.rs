@@ -12,15 +12,16 @@ use syn::{Expr, Token};
 impl Walk<'_> {
     /// Records the evidence in the operands of an expression whose own value is not tracked.
     pub(super) fn hide_operands(&mut self, expr: &Expr) {
-        let all = |operands: &Punctuated<Expr, Token![,]>| operands.iter().map(|operand| self.held(operand)).collect();
+        let held_by_each =
+            |operands: &Punctuated<Expr, Token![,]>| operands.iter().map(|operand| self.held(operand)).collect();
         let hidden = match expr {
-            Expr::Call(call) if !is_handle(call.args.first(), self.handle) => all(&call.args),
+            Expr::Call(call) if !is_handle(call.args.first(), self.handle) => held_by_each(&call.args),
             Expr::Await(wait)
                 if let Expr::Call(call) = &*wait.base
                     && as_path(&call.func).is_some_and(|callee| is_among(callee, self.context.parts)) =>
             {
                 // A part derives the evidence of other parameters from their types.
-                let mut arguments: Vec<Holds> = all(&call.args);
+                let mut arguments: Vec<Holds> = held_by_each(&call.args);
                 arguments.retain(|holds| {
                     matches!(holds, Holds::OfPart { .. }) || holds.fields().iter().any(|(name, _)| !name.is_empty())
                 });
@@ -32,17 +33,17 @@ impl Walk<'_> {
             {
                 return;
             }
-            Expr::MethodCall(call) if let own @ Holds::Struct(_) = self.held(&call.receiver) => {
-                [vec![own], all(&call.args)].concat()
+            Expr::MethodCall(call) if let fields @ Holds::Struct(_) = self.held(&call.receiver) => {
+                [vec![fields], held_by_each(&call.args)].concat()
             }
-            Expr::MethodCall(call) => all(&call.args),
+            Expr::MethodCall(call) => held_by_each(&call.args),
             // A list has no fields, so this is a user's type with a `push` method.
             Expr::Field(field) if let pushed @ Holds::List(_) = self.held(&field.base) => vec![pushed],
             Expr::Reference(borrowed)
                 if borrowed.mutability.is_some()
-                    && let own @ Holds::Struct(_) = self.held(&borrowed.expr) =>
+                    && let fields @ Holds::Struct(_) = self.held(&borrowed.expr) =>
             {
-                vec![own]
+                vec![fields]
             }
             Expr::Assign(assign) if let Expr::Field(field) = &*assign.left => {
                 vec![self.held(&field.base), self.held(&assign.right)]
@@ -51,7 +52,10 @@ impl Walk<'_> {
             Expr::Macro(call)
                 if ends_in(&call.mac.path, &["vec"]) || MacroKind::of(&call.mac) == MacroKind::Unknown =>
             {
-                call.mac.parse_body_with(Punctuated::parse_terminated).map(|items| all(&items)).unwrap_or_default()
+                call.mac
+                    .parse_body_with(Punctuated::parse_terminated)
+                    .map(|items| held_by_each(&items))
+                    .unwrap_or_default()
             }
             _ => return,
         };

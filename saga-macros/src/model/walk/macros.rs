@@ -30,13 +30,14 @@ impl Walk<'_> {
         let recorded = flow_effect(mac);
         let checked = checked_flow_effect(&self.context.signature.ident, mac);
         self.has_refined_macros |= recorded != checked;
-        match if self.refines_macros { checked } else { recorded } {
+        let effect = if self.refines_macros { checked } else { recorded };
+        match effect {
             FlowEffect::Nothing => from,
             FlowEffect::Panic => Vec::new(),
-            found @ (FlowEffect::Return | FlowEffect::Jump) => {
+            FlowEffect::Return | FlowEffect::Jump => {
                 let Macro { path, bang_token, .. } = mac;
                 self.leave(Returned::Either, quote!(#path #bang_token), from.clone());
-                if found == FlowEffect::Jump {
+                if effect == FlowEffect::Jump {
                     self.jump_anywhere(&from);
                 }
                 from

@@ -235,31 +235,38 @@ impl<'a> Walk<'a> {
             draining: None,
             handed_on: if tracks_evidence && has(taken::TAKING) { taken::handed_on(body, context) } else { Vec::new() },
         };
-        // A part can receive evidence and mutable references through its parameters, so start by tracking those.
-        for input in typed_inputs(context.signature).filter(|_| context.is_part) {
-            if mentions(&input.ty, "mut") {
-                walk.known.mutable_references.extend(bindings::names(&input.pat));
-            }
-            let holds = Holds::of_type(&input.ty);
-            if matches!(holds, Holds::Evidence { .. }) {
-                walk.known.maybe_done.extend(bindings::names(&input.pat).into_iter().map(|name| (name, quote!(true))));
-            }
-            if !holds.settles().is_empty() && has(&["undo"]) {
-                // Undoing a step that consumes this parameter also undoes the parameter's effect.
-                walk.needs_precise = true;
-                if reading == Reading::Precise {
-                    let names = bindings::names(&input.pat).into_iter();
-                    walk.known.evidence.extend(names.map(|name| (name, vec![None])));
+        if context.is_part {
+            let body_mentions_undo = has(&["undo"]);
+            for input in typed_inputs(context.signature) {
+                walk.track_parameter(input, body_mentions_undo);
+                if let (syn::Pat::Ident(name), Some([step])) = (&*input.pat, arguments(&input.ty, "Done").as_deref())
+                    && !rebound.contains(&name.ident.to_string())
+                {
+                    walk.evidence_parameters.insert(name.ident.to_string(), step.clone());
                 }
             }
-            if let (syn::Pat::Ident(name), Some([step])) = (&*input.pat, arguments(&input.ty, "Done").as_deref())
-                && !rebound.contains(&name.ident.to_string())
-            {
-                walk.evidence_parameters.insert(name.ident.to_string(), step.clone());
-            }
-            walk.bind_evidence(&input.pat, holds);
         }
         walk
+    }
+
+    /// Starts to track a parameter of a part, through which it can receive evidence or a mutable reference.
+    fn track_parameter(&mut self, input: &syn::PatType, body_mentions_undo: bool) {
+        if mentions(&input.ty, "mut") {
+            self.known.mutable_references.extend(bindings::names(&input.pat));
+        }
+        let holds = Holds::of_type(&input.ty);
+        if matches!(holds, Holds::Evidence { .. }) {
+            self.known.maybe_done.extend(bindings::names(&input.pat).into_iter().map(|name| (name, quote!(true))));
+        }
+        if body_mentions_undo && !holds.settles().is_empty() {
+            // Undoing a step that consumes this parameter also undoes the parameter's effect.
+            self.needs_precise = true;
+            if self.reading == Reading::Precise {
+                let names = bindings::names(&input.pat).into_iter();
+                self.known.evidence.extend(names.map(|name| (name, vec![None])));
+            }
+        }
+        self.bind_evidence(&input.pat, holds);
     }
 
     fn function_body(&mut self, body: &Block) {

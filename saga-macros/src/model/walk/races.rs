@@ -33,10 +33,10 @@ impl Walk<'_> {
             if let Some(name) = moved.iter().find(|name| self.known.done.contains(&name.to_string())) {
                 self.errors.at(name, messages::evidence_moved_into_a_race(name));
             }
-            for (name, is_evidence) in
-                moved.iter().filter_map(|name| Some((name, self.known.maybe_done.get(&name.to_string())?)))
-            {
-                self.errors.warn_if(name.span(), is_evidence, messages::evidence_in_a_race(name));
+            for name in &moved {
+                if let Some(is_evidence) = self.known.maybe_done.get(&name.to_string()) {
+                    self.errors.warn_if(name.span(), is_evidence, messages::evidence_in_a_race(name));
+                }
             }
             let is_outer = |name: &&Ident| calls_steps && !local.contains(name);
             if let Some(name) = written.iter().find(is_outer) {
@@ -70,7 +70,9 @@ impl Visit<'_> for BranchVariables {
     }
 
     fn visit_expr_await(&mut self, wait: &ExprAwait) {
-        if let Some((_, call)) = called(wait).filter(|_| answers_with_a_result(wait, &self.handle).is_some()) {
+        if let Some((_, call)) = called(wait)
+            && answers_with_a_result(wait, &self.handle).is_some()
+        {
             self.calls_steps = true;
             let whole = call.args.iter().skip(1).filter(|argument| matches!(plain(argument), Expr::Path(_)));
             self.moved.extend(whole.filter_map(variable));

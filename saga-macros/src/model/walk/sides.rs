@@ -52,7 +52,9 @@ pub(super) fn literal_side(expr: &Expr) -> Option<bool> {
                 "Err" | "None" => false,
                 _ => return None,
             };
-            names.next().is_none_or(|parent| parent == "Result" || parent == "Option").then_some(side)
+            // A variant of another enum, such as `Status::Ok`, has no side.
+            let is_from_std = names.next().is_none_or(|parent| parent == "Result" || parent == "Option");
+            if is_from_std { Some(side) } else { None }
         }
         _ => None,
     }
@@ -136,7 +138,8 @@ impl Walk<'_> {
 
     /// Walks the rest of a block once for each side that the newly bound variable may be on.
     pub(super) fn walk_each_side(&mut self, name: &Ident, value: Outcome, rest: &[Stmt]) -> Outcome {
-        if !value.has_known_side() || self.path_count >= MAX_PATHS || self.rebound.contains(&name.to_string()) {
+        let can_split = value.has_known_side() && self.path_count < MAX_PATHS;
+        if !can_split || self.rebound.contains(&name.to_string()) {
             return self.scoped(|walk| walk.statements(rest, value.all()));
         }
         let paths: Vec<_> = value.by_side().collect();
@@ -161,7 +164,7 @@ impl Walk<'_> {
         rest: &[Stmt],
     ) -> Option<Outcome> {
         // In a pattern such as `(first, .., last)`, the names after `..` are counted from the end.
-        let skipping = parts.elems.iter().position(|part| matches!(part, Pat::Rest(_)));
+        let dots = parts.elems.iter().position(|part| matches!(part, Pat::Rest(_)));
         let combinations: Vec<(Vec<Option<bool>>, Exit)> = value
             .exits()
             .map(|end| Some((self.branch_sides.get(&end.from)?.clone(), end.clone())))
@@ -179,8 +182,8 @@ impl Walk<'_> {
                     if walk.rebound.contains(&name.ident.to_string()) {
                         continue;
                     }
-                    let side = match skipping {
-                        Some(skipping) if index > skipping => sides.iter().nth_back(parts.elems.len() - 1 - index),
+                    let side = match dots {
+                        Some(dots) if index > dots => sides.iter().nth_back(parts.elems.len() - 1 - index),
                         _ => sides.get(index),
                     };
                     let Some(&Some(side)) = side else { continue };

@@ -449,9 +449,11 @@ impl Walk<'_> {
             let base = chain_root(&call.receiver);
             let message = messages::not_awaited(self.handle);
             // For a wait method, wrap the whole chain in the error, so that the calls inside it keep their types.
-            match is_one_of(&call.method, WAIT_METHODS) && is_call_or_wait(&call.receiver, self.handle) {
-                true => self.inline_errors.at(call, base, message),
-                false => self.inline_errors.at(base, base, message),
+            let is_wait_method = is_one_of(&call.method, WAIT_METHODS) && is_call_or_wait(&call.receiver, self.handle);
+            if is_wait_method {
+                self.inline_errors.at(call, base, message);
+            } else {
+                self.inline_errors.at(base, base, message);
             }
             return Outcome::unknown(from);
         }

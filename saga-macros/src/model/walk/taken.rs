@@ -20,7 +20,7 @@ type Flow = (Option<Vec<String>>, Expr);
 /// Returns the [`place_of`] of the method name in each such call.
 pub(super) fn handed_on(body: &Block, Context { handle, is_part, .. }: Context<'_>) -> Vec<String> {
     let mut flows = flows(body, handle);
-    let mut passed = Vec::new();
+    let mut passed: Vec<String> = Vec::new();
     let mut calls = Vec::new();
     if is_part && let Some(returned) = tail_expr(body) {
         flows.push((None, returned.clone()));
@@ -30,10 +30,7 @@ pub(super) fn handed_on(body: &Block, Context { handle, is_part, .. }: Context<'
     flows.extend(Nodes::in_block(body).exprs.into_iter().filter_map(returning).map(|path| (None, path)));
     // Work backwards from the values that are handed on. `passed` collects the variables that they mention, and a value
     // that flows into one of those variables is handed on too.
-    while let Some(index) = flows
-        .iter()
-        .position(|(names, _)| names.as_ref().is_none_or(|names| names.iter().any(|name| passed.contains(name))))
-    {
+    while let Some(index) = flows.iter().position(|flow| is_handed_on(flow, &passed)) {
         let (_, value) = flows.swap_remove(index);
         passed.extend(words(&value));
         calls.extend(Nodes::in_expr(&value).exprs.into_iter().filter_map(|expr| match expr {
@@ -42,6 +39,14 @@ pub(super) fn handed_on(body: &Block, Context { handle, is_part, .. }: Context<'
         }));
     }
     calls
+}
+
+/// Returns whether the value goes to an awaited call or to the caller, directly or through a variable in `passed`.
+fn is_handed_on((receivers, _): &Flow, passed: &[String]) -> bool {
+    match receivers {
+        None => true,
+        Some(variables) => variables.iter().any(|name| passed.contains(name)),
+    }
 }
 
 /// Returns the expression, or its `then` branch, if that ends with a `return`.

@@ -59,8 +59,8 @@ impl Walk<'_> {
                 self.known.results.insert(text, value.exits().map(|exit| exit.from).collect());
             }
         } else {
-            self.needs_precise |=
-                value.has_known_side() && (!self.graph.compounds.is_empty() || self.graph.has_races());
+            let has_compounds_or_races = !self.graph.compounds.is_empty() || self.graph.has_races();
+            self.needs_precise |= value.has_known_side() && has_compounds_or_races;
         }
     }
 
@@ -104,14 +104,14 @@ impl Walk<'_> {
                 self.known.maybe_done.insert(name.clone(), is_evidence);
             }
             self.needs_precise |= step.is_some() && self.rebound.contains(&name) && self.tracks_evidence;
-            let step = match self.reading {
-                Reading::Recorded => step.filter(|_| !self.rebound.contains(&name)),
-                Reading::Precise => step.filter(|_| !self.opaque.contains(&name)),
+            let is_trackable = match self.reading {
+                Reading::Recorded => !self.rebound.contains(&name),
+                Reading::Precise => !self.opaque.contains(&name),
             };
             let effects = match step {
-                Some((step, call)) => self.undone_with(&without_arguments(step), call),
-                None if may_hold_evidence(value, &self.known.evidence) => vec![None],
-                None => continue,
+                Some((step, call)) if is_trackable => self.undone_with(&without_arguments(step), call),
+                _ if may_hold_evidence(value, &self.known.evidence) => vec![None],
+                _ => continue,
             };
             self.known.evidence.insert(name, effects);
         }
@@ -121,8 +121,10 @@ impl Walk<'_> {
     /// consumed.
     fn undone_with(&self, step: &syn::Path, call: &ExprCall) -> Vec<Option<syn::Path>> {
         let mut effects = vec![Some(step.clone())];
-        for taken in call.args.iter().filter_map(|argument| self.known.evidence.get(&as_ident(argument)?.to_string())) {
-            effects.extend(taken.iter().filter(|effect| !effects.contains(effect)).cloned().collect::<Vec<_>>());
+        for argument in call.args.iter().filter_map(as_ident) {
+            let Some(consumed) = self.known.evidence.get(&argument.to_string()) else { continue };
+            let new_effects: Vec<_> = consumed.iter().filter(|effect| !effects.contains(effect)).cloned().collect();
+            effects.extend(new_effects);
         }
         effects
     }
