@@ -1,4 +1,4 @@
-//! The errors about declared intent.
+//! Errors about the properties `provisional`, `once`, `keeps` and `limit_key`.
 
 use super::written;
 use syn::Path;

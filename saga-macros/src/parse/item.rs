@@ -36,21 +36,20 @@ impl Attributes {
     fn sort(all: Vec<Attribute>) -> Attributes {
         let mut sorted = Attributes::default();
         for attribute in all {
-            let is = |names: &[&str]| names.iter().any(|name| attribute.path().is_ident(name));
-            if is(&["doc", "deprecated", "must_use"]) {
+            let is_any_of = |names: &[&str]| names.iter().any(|name| attribute.path().is_ident(name));
+            if is_any_of(&["doc", "deprecated", "must_use"]) {
                 sorted.shown.push(attribute);
             } else if let Meta::List(MetaList { tokens: lints, .. }) = &attribute.meta
-                && is(&["expect"])
+                && is_any_of(&["expect"])
             {
                 // An expectation fails on each item that lacks the lint, so keep it only for lints about the body.
                 sorted.everywhere.push(syn::parse_quote!(#[allow(#lints)]));
-                if words(lints)
-                    .iter()
-                    .all(|word| word.starts_with("unused_") || word == "deprecated" || word == "reason")
-                {
+                let is_about_body =
+                    |word: &String| word.starts_with("unused_") || word == "deprecated" || word == "reason";
+                if words(lints).iter().all(is_about_body) {
                     sorted.inner.push(attribute);
                 }
-            } else if is(&["cfg", "allow", "warn", "deny", "forbid"]) {
+            } else if is_any_of(&["cfg", "allow", "warn", "deny", "forbid"]) {
                 sorted.levels.push(attribute.clone());
                 sorted.everywhere.push(attribute);
             } else {

@@ -241,7 +241,8 @@ pub(crate) fn read(place: Place, tokens: TokenStream, errors: &mut Errors) -> Se
     let mut settings = Settings::default();
     for entry in split(tokens) {
         let name = entry.first().map(ToString::to_string).unwrap_or_default();
-        match (|input: ParseStream<'_>| setting(place, input, errors)).parse2(entry.into_iter().collect()) {
+        let parser = |input: ParseStream<'_>| setting(place, input, errors);
+        match parser.parse2(entry.into_iter().collect()) {
             Ok(setting) => match settings.get(setting.property) {
                 Some(earlier) => {
                     errors.at(&setting.name, messages::duplicate(&setting.name, earlier, setting.property))
@@ -288,7 +289,8 @@ fn may_start_a_closure(previous: Option<&TokenTree>) -> bool {
     match previous {
         Some(TokenTree::Ident(word)) => word == "move" || word == "async",
         Some(TokenTree::Punct(mark)) => {
-            mark.as_char() != '?' && (mark.as_char(), mark.spacing()) != ('|', proc_macro2::Spacing::Joint)
+            let is_first_of_two_bars = mark.as_char() == '|' && mark.spacing() == proc_macro2::Spacing::Joint;
+            mark.as_char() != '?' && !is_first_of_two_bars
         }
         Some(TokenTree::Literal(_) | TokenTree::Group(_)) => false,
         None => true,
@@ -319,27 +321,15 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
             Value::Path(after_equals(input, Path::parse_mod_style, error)?)
         }
         Takes::Start => {
-            Value::Start(Box::new(StartCall::of(after_equals(input, |input| input.parse(), error)?).ok_or_else(error)?))
+            let expr = after_equals(input, |input| input.parse(), error)?;
+            Value::Start(Box::new(StartCall::of(expr).ok_or_else(error)?))
         }
         Takes::QuotedOrInside(_, place) if !input.peek(Token![=]) => {
             Value::Inside(read(place, in_parentheses(input, error)?, errors))
         }
         Takes::Expression => Value::Expression(after_equals(input, |input| input.parse(), error)?),
         Takes::Named(place) => {
-            let parser = |input: ParseStream<'_>| {
-                let name: Ident = input.parse()?;
-                let is_shorthand = input.parse::<Option<Token![=]>>()?.is_none();
-                let value = if is_shorthand { syn::parse_quote!(#name) } else { input.parse()? };
-                // An input may be called `ttl`, so only a value that uses no input shows that the key is missing.
-                let is_fixed =
-                    matches!(value, Expr::Lit(_)) || as_path(&value).and_then(last_ident).is_some_and(is_capitalized);
-                let rest = match place {
-                    Some(place) if is_fixed && table::find(place, &name.to_string()).is_some() => return Err(error()),
-                    Some(place) if input.peek(Token![,]) => read(place, input.parse()?, errors),
-                    _ => Settings::default(),
-                };
-                Ok(Box::new(Key { name, value, is_shorthand, settings: rest }))
-            };
+            let parser = |input: ParseStream<'_>| key(place, input, errors, error);
             Value::Named(parser.parse2(in_parentheses(input, error)?).map_err(|_| error())?)
         }
         Takes::Inside(place) | Takes::MaybeInside(place) => {
@@ -369,7 +359,28 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
         | Takes::Factor
         | Takes::Switch => scalar(property, input, errors, error)?,
     };
-    if !input.is_empty() { Err(error()) } else { Ok(value) }
+    if input.is_empty() { Ok(value) } else { Err(error()) }
+}
+
+/// Parses the content of `once(..)` or `exclusive(..)`. `place` gives the properties that may follow the key, if any.
+fn key(
+    place: Option<Place>,
+    input: ParseStream<'_>,
+    errors: &mut Errors,
+    error: WrongForm<'_>,
+) -> syn::Result<Box<Key>> {
+    let name: Ident = input.parse()?;
+    let is_shorthand = input.parse::<Option<Token![=]>>()?.is_none();
+    let value: Expr = if is_shorthand { syn::parse_quote!(#name) } else { input.parse()? };
+    // In `once(ttl = "1d")`, the key is missing. But an input may be called `ttl` too, so only a value that uses no
+    // input shows this mistake.
+    let is_fixed = matches!(value, Expr::Lit(_)) || as_path(&value).and_then(last_ident).is_some_and(is_capitalized);
+    let settings = match place {
+        Some(place) if is_fixed && table::find(place, &name.to_string()).is_some() => return Err(error()),
+        Some(place) if input.peek(Token![,]) => read(place, input.parse()?, errors),
+        _ => Settings::default(),
+    };
+    Ok(Box::new(Key { name, value, is_shorthand, settings }))
 }
 
 /// Parses a comma-separated list in parentheses.
@@ -391,6 +402,7 @@ fn in_parentheses(input: ParseStream<'_>, error: WrongForm<'_>) -> syn::Result<T
     }
 }
 
+/// Parses `= value`. An error points at the value, or at the property if the value is missing.
 fn after_equals<T>(
     input: ParseStream<'_>,
     parse: impl FnOnce(ParseStream<'_>) -> syn::Result<T>,
@@ -410,7 +422,9 @@ pub(crate) fn scalar(
     error: WrongForm<'_>,
 ) -> syn::Result<Value> {
     let ahead = input.fork();
-    if after_equals(&ahead, <Lit as Parse>::parse, error).is_ok() && (ahead.is_empty() || ahead.peek(Token![,])) {
+    let starts_with_literal = after_equals(&ahead, <Lit as Parse>::parse, error).is_ok();
+    let ends_there = ahead.is_empty() || ahead.peek(Token![,]);
+    if starts_with_literal && ends_there {
         return literal_value(property, after_equals(input, <Lit as Parse>::parse, error)?);
     }
     let constant = |input: ParseStream<'_>| match input.parse()? {

@@ -42,11 +42,13 @@ impl Imports {
 /// Returns whether the module of `function` imports `name` from one of `crates`.
 pub(crate) fn imported_from(function: &Ident, name: &str, crates: &[&str]) -> bool {
     let is_likely = |text: &str| crates.iter().any(|krate| text.contains(&format!("use {krate}::")));
-    let modules =
-        super::around(function).filter(|file| is_likely(&file.text)).map(|file| module_imports(&file.text, function));
-    let imports_it =
-        |names: &Names| names.get(name).and_then(|path| path.first()).is_some_and(|first| crates.contains(&&**first));
-    modules.is_some_and(|modules| !modules.is_empty() && modules.iter().all(imports_it))
+    let Some(file) = super::around(function).filter(|file| is_likely(&file.text)) else { return false };
+    let modules = module_imports(&file.text, function);
+    let imports_name = |names: &Names| {
+        let first_segment = names.get(name).and_then(|path| path.first());
+        first_segment.is_some_and(|krate| crates.contains(&krate.as_str()))
+    };
+    !modules.is_empty() && modules.iter().all(imports_name)
 }
 
 /// Finds the modules of a file that define `function`, and returns the imports of each.
@@ -68,10 +70,11 @@ fn module_imports(text: &str, function: &Ident) -> Vec<Names> {
 
 /// Returns whether an import could hide a forbidden path: it either renames its item or imports a forbidden item.
 fn is_relevant(name: &str, path: &[String]) -> bool {
-    let renamed = path.last().is_some_and(|last| last != name);
-    renamed && path.len() > 1 || substitute(path).is_some()
+    let is_renamed = path.len() > 1 && path.last().is_some_and(|last| last != name);
+    is_renamed || substitute(path).is_some()
 }
 
+/// Adds the names that `tree` imports. `path` holds the segments that precede the tree.
 fn collect(tree: &UseTree, path: &mut Vec<String>, names: &mut Names) {
     match tree {
         UseTree::Path(part) => {
@@ -101,7 +104,9 @@ pub(super) fn may_have_relevant_imports(text: &str) -> bool {
         // Relevant imports are renames, and functions of these crates.
         let is_known_crate =
             ["std::", "tokio", "rand", "uuid", "chrono", "time"].iter().any(|krate| item.contains(krate));
-        if is_keyword && (item.contains(" as ") || is_known_crate && has_function(item)) {
+        let imports_known_function = || is_known_crate && has_function(item);
+        let looks_relevant = || item.contains(" as ") || imports_known_function();
+        if is_keyword && looks_relevant() {
             return true;
         }
     }

@@ -39,7 +39,10 @@ pub(crate) fn checked_flow_effect(function: &Ident, mac: &Macro) -> FlowEffect {
     let file = super::around(function);
     let Some(name) = last_ident(&mac.path) else { return assumed };
     let is_local = mac.path.segments.len() == 1 || mac.path.segments[0].ident == "crate";
-    let definitions = Definitions(file.as_ref().filter(|_| is_local).map_or(&[], |file| &file.macros));
+    let definitions = match &file {
+        Some(file) if is_local => Definitions(&file.macros),
+        _ => Definitions(&[]),
+    };
     match assumed {
         FlowEffect::Jump if definitions.is_value(name, 0) && !definitions.may_jump(mac.tokens.clone(), 0) => {
             FlowEffect::Nothing
@@ -57,11 +60,14 @@ pub(crate) fn checked_flow_effect(function: &Ident, mac: &Macro) -> FlowEffect {
 pub(super) fn definitions(text: &str) -> Vec<(String, String)> {
     let definition = |(start, keyword): (usize, &str)| {
         let is_comment = text[..start].rsplit('\n').next()?.contains("//");
+        if is_comment {
+            return None;
+        }
         let rest = &text[start + keyword.len()..];
         let (name, rules) = rest.split_at(rest.find(['{', '(', '['])?);
         let delimiters = [('{', '}'), ('(', ')'), ('[', ']')].into_iter().find(|(open, _)| rules.starts_with(*open))?;
-        (!is_comment)
-            .then(|| (name.trim().to_owned(), super::through_group(rules, delimiters).unwrap_or(rules).to_owned()))
+        let rules = super::through_group(rules, delimiters).unwrap_or(rules);
+        Some((name.trim().to_owned(), rules.to_owned()))
     };
     text.match_indices("macro_rules!").filter_map(definition).collect()
 }
@@ -83,6 +89,7 @@ fn without_closures(tokens: TokenStream) -> TokenStream {
     kept.into_iter().collect()
 }
 
+/// The name and the rules of each `macro_rules!` in a file.
 struct Definitions<'a>(&'a [(String, String)]);
 
 impl Definitions<'_> {

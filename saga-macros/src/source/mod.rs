@@ -75,8 +75,11 @@ pub(crate) fn is_in_an_impl(function: &Ident) -> bool {
         return false;
     };
     let is_ours = |attribute: &syn::Attribute| ends_in(attribute.path(), &["step", "saga", "part"]);
-    let is_it = |item: &ImplItem| matches!(item, ImplItem::Fn(item) if item.sig.ident == *function && item.attrs.iter().any(is_ours));
-    modules_in(&file).flatten().any(|item| matches!(item, Item::Impl(block) if block.items.iter().any(is_it)))
+    let is_the_function = |item: &ImplItem| match item {
+        ImplItem::Fn(item) => item.sig.ident == *function && item.attrs.iter().any(is_ours),
+        _ => false,
+    };
+    modules_in(&file).flatten().any(|item| matches!(item, Item::Impl(block) if block.items.iter().any(is_the_function)))
 }
 
 /// Guesses by indentation which functions of `impl` blocks have one of our attributes.

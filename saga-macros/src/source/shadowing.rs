@@ -45,33 +45,41 @@ fn siblings(item: &FunctionItem, paths: &[Path]) -> Option<Vec<Ident>> {
 pub(crate) fn plain_functions<'a>(item: &FunctionItem, names: impl Iterator<Item = &'a Ident>) -> Vec<&'a Ident> {
     let Some(file) = super::around(&item.signature.ident) else { return Vec::new() };
     let mut names: Vec<_> = names.filter(|name| file.helpers.contains(&name.to_string())).collect();
-    if !names.is_empty() {
-        let is_plain = |function: &ItemFn| {
-            function
-                .attrs
-                .iter()
-                .all(|attribute| ends_in(attribute.path(), &["allow", "doc", "expect", "inline", "instrument"]))
-        };
-        let forwards = |function: &ItemFn| {
-            words(&function.block).iter().filter(|word| *word == "await").count() == 1
-                && mentions(&function.block, &function.sig.ident.to_string())
-                && !mentions_any(&function.block, &["for", "if", "loop", "match", "return", "while"])
-        };
-        let mut functions = functions_beside(item, &file.text).unwrap_or_default();
-        functions.retain(|function| function.sig.asyncness.is_some() && is_plain(function) && !forwards(function));
-        names.retain(|name| functions.iter().any(|function| function.sig.ident == **name));
+    if names.is_empty() {
+        return names;
     }
+    let mut functions = functions_beside(item, &file.text).unwrap_or_default();
+    functions.retain(|function| is_plain_async(function) && !only_forwards(function));
+    names.retain(|name| functions.iter().any(|function| function.sig.ident == **name));
     names
+}
+
+/// Returns whether the function is `async`, and has no attribute that could make it a step, a saga or a part.
+fn is_plain_async(function: &ItemFn) -> bool {
+    let is_harmless =
+        |attribute: &syn::Attribute| ends_in(attribute.path(), &["allow", "doc", "expect", "inline", "instrument"]);
+    function.sig.asyncness.is_some() && function.attrs.iter().all(is_harmless)
+}
+
+/// Returns whether the function awaits once, mentions its own name, and has no control flow.
+fn only_forwards(function: &ItemFn) -> bool {
+    let awaits_once = words(&function.block).iter().filter(|word| *word == "await").count() == 1;
+    awaits_once
+        && mentions(&function.block, &function.sig.ident.to_string())
+        && !mentions_any(&function.block, &["for", "if", "loop", "match", "return", "while"])
 }
 
 /// Guesses by text search which functions take a saga's handle without being a saga or a part.
 pub(super) fn helpers(text: &str) -> Vec<String> {
     let helper = |(start, keywords): (usize, &str)| {
         let (name, rest) = text[start + keywords.len()..].split_once(['(', '<'])?;
-        let attributes = || text[..start].rsplit('}').next().unwrap_or_default();
-        let is_helper = rest.split([',', ')']).next()?.trim_end().ends_with("Saga")
-            && !["#[saga", "#[part"].iter().any(|attribute| attributes().contains(attribute));
-        is_helper.then(|| name.to_owned())
+        let first_parameter = rest.split([',', ')']).next()?;
+        if !first_parameter.trim_end().ends_with("Saga") {
+            return None;
+        }
+        let attributes = text[..start].rsplit('}').next().unwrap_or_default();
+        let is_saga_or_part = ["#[saga", "#[part"].iter().any(|attribute| attributes.contains(attribute));
+        if is_saga_or_part { None } else { Some(name.to_owned()) }
     };
     text.match_indices("async fn ").filter_map(helper).collect()
 }

@@ -110,12 +110,15 @@ pub(crate) fn substitute(segments: &[String]) -> Option<&'static Replayed> {
     if segments.len() == 1 {
         return None;
     }
-    FORBIDDEN.iter().find_map(|(end, substitute)| {
-        let rest = segments.len().checked_sub(end.len())?;
-        let matches_segment = |(wanted, given): (&&str, &String)| match *wanted {
-            "*" => given.starts_with(|first: char| first.is_lowercase() || first == '_'),
-            wanted => wanted == given,
-        };
-        end.iter().zip(&segments[rest..]).all(matches_segment).then_some(*substitute)
+    let (_, substitute) = FORBIDDEN.iter().find(|(suffix, _)| has_suffix(segments, suffix))?;
+    Some(*substitute)
+}
+
+/// Returns whether a path ends in a suffix from [`FORBIDDEN`].
+fn has_suffix(segments: &[String], suffix: &[&str]) -> bool {
+    let Some(start) = segments.len().checked_sub(suffix.len()) else { return false };
+    suffix.iter().zip(&segments[start..]).all(|(wanted, given)| match *wanted {
+        "*" => given.starts_with(|first: char| first.is_lowercase() || first == '_'),
+        wanted => wanted == given,
     })
 }

@@ -105,11 +105,11 @@ pub(crate) const CHECK_THAT_SENDS: Warning = CheckWithEffect.message(
      help: only look the effect up",
 );
 
-pub(crate) fn undo_with_the_key_of_the_step(own: &str) -> Warning {
+pub(crate) fn undo_with_the_key_of_the_step(key_call: &str) -> Warning {
     MisusedKey.formatted(format!(
         "this undo sends the key of the step's request\n\
          note: the remote service may drop it as a duplicate\n\
-         help: send `cx.{own}`"
+         help: send `cx.{key_call}`"
     ))
 }
 
