@@ -42,7 +42,8 @@ impl Condition {
     /// Returns the condition as an expression, or `None` if it is known to be false.
     pub(crate) fn possible(&self) -> Option<TokenStream> {
         match self {
-            Condition::Now(holds) => holds.then(|| quote!(true)),
+            Condition::Now(true) => Some(quote!(true)),
+            Condition::Now(false) => None,
             Condition::Later(condition) => Some(condition.clone()),
         }
     }

@@ -237,7 +237,7 @@ pub(crate) fn meant(place: Place, name: &str) -> Option<&'static str> {
     let (distance, known) = properties
         .flat_map(|property| property.spellings().map(|known| (distance(name, known), property.name)))
         .min()?;
-    (distance <= 2).then_some(known)
+    if distance <= 2 { Some(known) } else { None }
 }
 
 /// Returns the Levenshtein distance between two strings.

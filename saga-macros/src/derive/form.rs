@@ -40,7 +40,9 @@ impl FormSettings {
             Takes::Duration => self.remind = value.code(),
             _ => self.two_people = true,
         }
-        self.needs_ask = self.needs_ask.or((name != "ask").then(|| meta.path.span()));
+        if name != "ask" && self.needs_ask.is_none() {
+            self.needs_ask = Some(meta.path.span());
+        }
         Ok(true)
     }
 
@@ -114,10 +116,9 @@ fn doc(attributes: &[Attribute]) -> String {
 }
 
 fn string_value(meta: &Meta, name: &str) -> Option<String> {
-    match meta {
-        Meta::NameValue(entry) if let Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) = &entry.value => {
-            entry.path.is_ident(name).then(|| text.value())
-        }
+    let Meta::NameValue(entry) = meta else { return None };
+    match &entry.value {
+        Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) if entry.path.is_ident(name) => Some(text.value()),
         _ => None,
     }
 }

@@ -68,12 +68,14 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     let matching = matching_field
         .as_ref()
         .map(|(_, ty)| quote!(impl #generics #krate::Matching for #name #types #clause { type Field = #ty; }));
-    let answer_shape = answer.is_some().then(|| {
+    let answer_shape = if answer.is_some() {
         quote! {
             const ANSWER_SHAPE: ::core::option::Option<#krate::__private::ShapeOf> =
                 ::core::option::Option::Some(#krate::__private::answer_shape::<Self>);
         }
-    });
+    } else {
+        quote!()
+    };
     let request =
         answer.map(|ty| quote!(impl #generics #krate::Request for #name #types #clause { type Answer = #ty; }));
     quote! {

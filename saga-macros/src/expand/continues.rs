@@ -54,7 +54,7 @@ pub(super) fn assertion(saga: &SagaModel, output: &Type, sound: bool) -> Option<
     let graphs = quote_spanned!(at=> <#new as #krate::SagaType>::DEFINITION.continues(__EARLIER.0););
     let mut name = new.clone();
     name.set_span(Span::call_site());
-    let assertion = sound.then(|| quote!({ const #name: () = { #graphs #(#inputs)* #output }; }));
+    let assertion = if sound { quote!({ const #name: () = { #graphs #(#inputs)* #output }; }) } else { quote!() };
     let krate = &saga.krate;
     Some(quote! {
         type __Earlier = &'static #krate::definition::Definition;

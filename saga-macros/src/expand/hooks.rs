@@ -48,8 +48,13 @@ fn keeps(saga: &SagaModel) -> Option<TokenStream> {
     let name = |path: &Path| kept_name(saga, path);
     let items = saga.settings.keeps("keeps")?.iter().flat_map(|keep| {
         let step = name(&keep.step);
-        let always = keep.conditions.is_empty().then_some(None);
-        let conditions = keep.conditions.iter().map(move |condition| Some(name(condition))).chain(always).map(option);
+        // A step without conditions gets one entry, whose condition is `None`.
+        let conditions: Vec<_> = if keep.conditions.is_empty() {
+            vec![None]
+        } else {
+            keep.conditions.iter().map(|condition| Some(name(condition))).collect()
+        };
+        let conditions = conditions.into_iter().map(option);
         conditions.map(move |condition| quote!(#krate::__private::Keep { step: #step, condition: #condition }))
     });
     Some(quote!(const KEEPS: &'static [#krate::__private::Keep] = &[#(#items),*];))
@@ -140,22 +145,25 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
             quote_spanned!(path.span()=> #krate::__private::CheckpointType::of::<#path>())
         }),
     ];
-    fields.iter().any(Option::is_some).then(|| {
-        let [amount, above, limit, key, breaker, link, once, heartbeat, checkpoint] = fields.map(option);
-        quote! {
-            #[allow(unused_parens)]
-            const EXTRAS: ::core::option::Option<#krate::__private::Extras> =
-                ::core::option::Option::Some(#krate::__private::Extras { amount: #amount, two_people_above: #above, limit: #limit, limit_key: #key, breaker: #breaker, link: #link, once: #once, heartbeat: #heartbeat, checkpoint: #checkpoint });
-        }
+    if fields.iter().all(Option::is_none) {
+        return None;
+    }
+    let [amount, above, limit, key, breaker, link, once, heartbeat, checkpoint] = fields.map(option);
+    Some(quote! {
+        #[allow(unused_parens)]
+        const EXTRAS: ::core::option::Option<#krate::__private::Extras> =
+            ::core::option::Option::Some(#krate::__private::Extras { amount: #amount, two_people_above: #above, limit: #limit, limit_key: #key, breaker: #breaker, link: #link, once: #once, heartbeat: #heartbeat, checkpoint: #checkpoint });
     })
 }
 
 fn once(step: &StepModel) -> Option<TokenStream> {
-    let (krate, key @ Key { value, settings, .. }) = (&step.krate, step.settings.named("once")?);
+    let krate = &step.krate;
+    let key @ Key { value, settings, .. } = step.settings.named("once")?;
     let name = key_name(key, &step.inputs);
     let value = key_function(step, value);
     let remembered = option(settings.code("ttl"));
-    let step = option(key.is_shorthand.then(|| quote!(<Self as #krate::Step>::CONTRACT.name)));
+    let step_name = if key.is_shorthand { Some(quote!(<Self as #krate::Step>::CONTRACT.name)) } else { None };
+    let step = option(step_name);
     Some(quote!(#krate::__private::Once { name: #name, value: #value, remembered: #remembered, short_form_of: #step }))
 }
 

@@ -15,7 +15,10 @@ use syn::{BinOp, Expr, ExprAwait, ExprForLoop, ExprIf, ExprWhile, Ident, Local, 
 /// Generates `SagaType::INPUT_USES`, unless it would be empty.
 pub(super) fn constant(saga: &SagaModel) -> Option<TokenStream> {
     // A later turn gets its inputs from the body, where they may have come from a redacted value.
-    let mut body = saga.body.clone().filter(|_| !saga.inputs.is_empty() && !saga.graph.is_endless())?;
+    if saga.inputs.is_empty() || saga.graph.is_endless() {
+        return None;
+    }
+    let mut body = saga.body.clone()?;
     let steps = outline::steps(&saga.graph).into_iter().map(|path| &saga.graph.paths[path]).collect();
     let mut flows = Flows { handle: saga.handle.as_ref()?, steps, arguments: Vec::new(), copies: Vec::new() };
     flows.visit_block_mut(&mut body);
@@ -33,8 +36,11 @@ pub(super) fn constant(saga: &SagaModel) -> Option<TokenStream> {
         Some(quote!((#name, &[#(#reached),*])))
     });
     let listed: Vec<TokenStream> = listed.collect();
+    if listed.is_empty() {
+        return None;
+    }
     let ty = quote!(&'static [(&'static str, &'static [(usize, usize)])]);
-    (!listed.is_empty()).then(|| quote!(const INPUT_USES: #ty = &[#(#listed),*];))
+    Some(quote!(const INPUT_USES: #ty = &[#(#listed),*];))
 }
 
 type Names = BTreeSet<String>;

@@ -61,7 +61,7 @@ pub(super) fn numbered(method: &str, inputs: &[Parameter], span: Span) -> Ident 
 
 /// Allows `too_many_arguments` on the generated function, because clippy already reports the user's function.
 pub(super) fn allow_many_arguments(inputs: &[Parameter]) -> Option<TokenStream> {
-    (inputs.len() > 6).then(|| quote!(#[allow(clippy::too_many_arguments)]))
+    if inputs.len() > 6 { Some(quote!(#[allow(clippy::too_many_arguments)])) } else { None }
 }
 
 /// Returns the names and types of the generated function's parameters: the user's, without `mut`.
@@ -71,6 +71,9 @@ pub(super) fn parameters(inputs: &[Parameter]) -> (Vec<&Ident>, Vec<&Type>) {
 
 /// Generates the Rust path of a step or saga that declares another name.
 pub(super) fn renamed_path(function: &Ident, settings: &Settings) -> Option<TokenStream> {
+    if !settings.has("name") {
+        return None;
+    }
     let function = journal_name(function);
-    settings.has("name").then(|| quote!(::core::concat!(::core::module_path!(), "::", #function)))
+    Some(quote!(::core::concat!(::core::module_path!(), "::", #function)))
 }

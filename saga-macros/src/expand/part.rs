@@ -79,8 +79,11 @@ fn facts(part: &SagaModel) -> TokenStream {
     let krate = &part.krate;
     let ReturnType::Type(_, result) = &part.item.signature.output else { return TokenStream::new() };
     let steps = evidence_in(result);
-    let evidence = (!steps.is_empty())
-        .then(|| quote!(const RETURNS_EVIDENCE: bool = #(<#steps as #krate::Step>::CONTRACT.is_compensable())||*;));
+    let evidence = if steps.is_empty() {
+        quote!()
+    } else {
+        quote!(const RETURNS_EVIDENCE: bool = #(<#steps as #krate::Step>::CONTRACT.is_compensable())||*;)
+    };
     let output = arguments(result, "Result").and_then(|sides| sides.into_iter().next());
     let whole = output.as_ref().and_then(|output| arguments(output, "Done")?.into_iter().next());
     let whole = whole.map(|step| quote!(const EVIDENCE: &'static str = <#step as #krate::Step>::CONTRACT.name;));
@@ -88,10 +91,13 @@ fn facts(part: &SagaModel) -> TokenStream {
         .filter(|output| steps.is_empty() && !part.is_generic(output))
         .and_then(|output| is_answer(krate, &output));
     let answer = answer.map(|is_answer| quote!(const RETURNS_AN_ANSWER: bool = #is_answer;));
-    let own = part.facts.longest_wait;
+    let longest_in_body = part.facts.longest_wait;
     let parts = part.parts();
-    let wait = (own > 0 || !parts.is_empty())
-        .then(|| quote!(const LONGEST_WAIT: u64 = #krate::__private::generated::longest(&[#own #(, <#parts as #krate::__private::Part>::LONGEST_WAIT)*]);));
+    let wait = if longest_in_body > 0 || !parts.is_empty() {
+        quote!(const LONGEST_WAIT: u64 = #krate::__private::generated::longest(&[#longest_in_body #(, <#parts as #krate::__private::Part>::LONGEST_WAIT)*]);)
+    } else {
+        quote!()
+    };
     quote!(#evidence #whole #answer #wait)
 }
 

@@ -68,9 +68,11 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
         _ => vec![wrapper::delegation(step), Some(run(step, forms)), undo(step, forms), check(step, forms)],
     };
     let error = stored_error(krate, error);
-    let compensable = (step.settings.has("compensable") || step.settings.has("read_only")).then(|| {
+    let compensable = if step.settings.has("compensable") || step.settings.has("read_only") {
         quote!(#(#everywhere)* #[diagnostic::do_not_recommend] impl #krate::__private::generated::Compensable for #name {})
-    });
+    } else {
+        quote!()
+    };
     quote! {
         #compensable
         #traits
@@ -147,7 +149,8 @@ fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
         None => {
             let method = method(made);
             let output = step.result.as_ref().map(|(output, _)| output);
-            let function = function(step, undo, Some(output.filter(|_| needs_output)));
+            let borrowed_output = if needs_output { output } else { None };
+            let function = function(step, undo, Some(borrowed_output));
             quote!(.#method(#function, #forms))
         }
     })
@@ -349,7 +352,7 @@ fn contract_setters(step: &StepModel) -> Vec<TokenStream> {
     if !alternatives.is_empty() {
         setters.push(quote!(.with_alternatives(const { &[#(&[#alternatives]),*] })));
     }
-    let consumed = Vec::from_iter(consumed_steps(step));
+    let consumed = consumed_steps(step);
     if !consumed.is_empty() {
         setters.push(quote!(.with_consumed(&[#(<#consumed as #krate::Step>::OUTLINE),*])));
     }
@@ -387,9 +390,12 @@ fn redacted(step: &StepModel) -> (Vec<String>, Vec<String>) {
 }
 
 /// Returns the `S` of each parameter `Done<S>`.
-fn consumed_steps(step: &StepModel) -> impl Iterator<Item = Type> {
+fn consumed_steps(step: &StepModel) -> Vec<Type> {
+    if !step.callable {
+        return Vec::new();
+    }
     let consumed = step.inputs.iter().filter(|input| matches!(input.passed, Passed::Evidence(Evidence::Consumed)));
-    consumed.filter_map(|input| arguments(&input.ty, "Done")?.pop()).filter(|_| step.callable)
+    consumed.filter_map(|input| arguments(&input.ty, "Done")?.pop()).collect()
 }
 
 fn verification(verifiable: &Settings, contract: &TokenStream) -> TokenStream {

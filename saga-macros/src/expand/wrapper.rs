@@ -51,7 +51,9 @@ pub(super) fn traits(step: &StepModel) -> Option<TokenStream> {
 
 /// Generates the statements that compare a wrapper's inputs and properties with those of the wrapped step.
 pub(super) fn assertions(step: &StepModel) -> Option<TokenStream> {
-    let ((path, krate), wrapped, name) = (with_library(step)?, wrapped(step)?, &step.item.signature.ident);
+    let (path, krate) = with_library(step)?;
+    let wrapped = wrapped(step)?;
+    let name = &step.item.signature.ident;
     let mut steps = Vec::new();
     let mut bounds = Vec::new();
     let mut parameter = |input: &Parameter| {
@@ -61,7 +63,10 @@ pub(super) fn assertions(step: &StepModel) -> Option<TokenStream> {
         let theirs = quote::format_ident!("__S{}", steps.len());
         bounds.push(quote!(#own: #krate::__private::generated::StandsFor<#theirs>));
         steps.push(quote!(#theirs: #krate::Step));
-        let reference = (evidence == Evidence::Needed).then(|| quote!(&));
+        let reference = match evidence {
+            Evidence::Needed => quote!(&),
+            Evidence::Consumed => quote!(),
+        };
         quote!(#reference #krate::Done<#theirs>)
     };
     let types: Vec<_> = step.inputs.iter().map(&mut parameter).collect();

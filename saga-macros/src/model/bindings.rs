@@ -201,7 +201,8 @@ pub(super) fn reject_shadowed_steps(
             visit::visit_pat_ident(self, pat);
         }
         fn visit_expr_call(&mut self, call: &ExprCall) {
-            let started = started_saga(call).filter(|_| is_named(&call.func, &["child", "start_detached"]));
+            let starts_a_saga = is_named(&call.func, &["child", "start_detached"]);
+            let started = if starts_a_saga { started_saga(call) } else { None };
             if let Some(name) = started.map_or_else(|| as_ident(plain(&call.func)), syn::Path::get_ident)
                 && is_handle(call.args.first(), self.handle)
             {

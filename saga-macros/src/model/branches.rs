@@ -65,12 +65,15 @@ impl Branches {
             (_, Some(TokenTree::Ident(word))) => word == "in",
             _ => false,
         };
+        if !is_ours {
+            return None;
+        }
         let parser = |input: ParseStream<'_>| {
             input.parse::<Ident>()?;
             input.parse::<Token![,]>()?;
             parse(input)
         };
-        is_ours.then(|| parser.parse2(mac.tokens.clone()))
+        Some(parser.parse2(mac.tokens.clone()))
     }
 
     /// Returns whether the branches race: one of them can decide the outcome, and the others then lose.
@@ -99,7 +102,7 @@ impl Branches {
             Branches::Join(blocks) => quote!(#handle, #(#blocks),*),
             Branches::All { item, items, most, fails_fast, branch } => {
                 let most = most.as_ref().map(|most| quote!(, at most #most));
-                let fails_fast = fails_fast.then(|| quote!(, fail fast));
+                let fails_fast = if *fails_fast { quote!(, fail fast) } else { quote!() };
                 quote!(#handle, #item in #items #most #fails_fast => #branch)
             }
         };

@@ -71,7 +71,10 @@ struct Conditions<'a>(&'a mut Errors);
 impl Conditions<'_> {
     /// Reports the condition if its code awaits. Returns whether it did, so that the caller skips nested conditions.
     fn report(&mut self, condition: Option<&Attribute>, visit: impl FnOnce(&mut Awaits)) -> bool {
-        let Some(condition) = condition.filter(|_| Awaits::found_by(visit)) else { return false };
+        let Some(condition) = condition else { return false };
+        if !Awaits::found_by(visit) {
+            return false;
+        }
         self.0.at(condition, messages::CONDITIONAL_STEP);
         true
     }

@@ -160,7 +160,7 @@ pub(crate) fn evidence_in(ty: &Type) -> Vec<syn::Path> {
         let Type::Path(step) = arguments(ty, "Done")?.pop()? else { return None };
         let last = step.path.segments.last()?;
         let is_a_function = last.ident.to_string().starts_with(char::is_lowercase) && !is_primitive(&last.ident);
-        (last.arguments.is_none() && is_a_function).then_some(step.path)
+        if last.arguments.is_none() && is_a_function { Some(step.path) } else { None }
     };
     Nodes::in_type(ty).types.into_iter().filter_map(step).collect()
 }
@@ -311,12 +311,15 @@ fn result(output: &ReturnType, krate: &syn::Path) -> Option<(Type, Type)> {
     if let Some([output, error]) = arguments(ty, "Result").as_deref() {
         return Some((output.clone(), error.clone()));
     }
+    if !may_be_a_result(ty) {
+        return None;
+    }
     let part = |name: &str| {
         let name = Ident::new(name, ty.span());
         let krate = super::krate::krate_span(krate, ty.span());
         syn::parse_quote_spanned!(ty.span()=> <#ty as #krate::__private::generated::Ended>::#name)
     };
-    may_be_a_result(ty).then(|| (part("Output"), part("Error")))
+    Some((part("Output"), part("Error")))
 }
 
 /// Returns whether the type may be an alias of `Result`. rustc checks those that may, but with several errors.

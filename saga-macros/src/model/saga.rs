@@ -72,7 +72,7 @@ impl SagaModel {
         // The `self` parameter has already been reported. Skip the other parameters, or the handle would be parsed as
         // an input.
         let is_method = matches!(first, Some(FnArg::Receiver(_)));
-        let inputs = parameters::read(arguments.filter(|_| !is_method), errors);
+        let inputs = if is_method { Vec::new() } else { parameters::read(arguments, errors) };
         parameters::remove_names(&mut item.signature);
         for input in &inputs {
             match input.passed {
@@ -165,7 +165,10 @@ impl SagaModel {
 
     /// Returns the name and version of a part that declares its own `version`.
     pub(crate) fn part_version(&self) -> Option<(String, u32)> {
-        let Number::Now(version) = self.settings.number("version").filter(|_| self.is_part)? else { return None };
+        if !self.is_part {
+            return None;
+        }
+        let Number::Now(version) = self.settings.number("version")? else { return None };
         Some((self.settings.item_name(&self.item.signature.ident), version.try_into().ok()?))
     }
 
@@ -187,14 +190,16 @@ impl SagaModel {
             errors.at(&self.item.signature.ident, messages::INSTRUMENTED);
         }
         // Syntax errors in the body are left to the compiler.
-        self.body = syn::parse2(self.item.body.clone()).ok().filter(|_| !instrumented);
+        self.body = if instrumented { None } else { syn::parse2(self.item.body.clone()).ok() };
         if let (Some(body), Some(handle)) = (self.body.take(), self.handle.clone()) {
             self.walk(body, &handle, errors);
         }
         let may_have_branches = || mentions_any(self.item.body.clone(), &["join", "all", "first", "undo_on_error"]);
         let has_branches = self.graph.nodes.iter().any(|node| matches!(node.kind, Kind::Fork | Kind::Block));
+        let graph_may_be_incomplete = self.body.is_none() || !errors.is_empty();
+        let may_have_unseen_branches = || graph_may_be_incomplete && may_have_branches();
         if let Some((_, error)) = &self.result
-            && (has_branches || (self.body.is_none() || !errors.is_empty()) && may_have_branches())
+            && (has_branches || may_have_unseen_branches())
         {
             let mut error = error.to_token_stream();
             if self.is_part && self.is_generic(&error) {
@@ -257,12 +262,17 @@ impl SagaModel {
             }
         }
         if !walked.has_syntax_error {
-            (self.body, self.graph, self.precise) = (Some(body), walked.graph, walked.precise);
+            self.body = Some(body);
+            self.graph = walked.graph;
+            self.precise = walked.precise;
         }
     }
 
     fn add_after_undo(&mut self, errors: &mut Errors) {
-        let Some(next) = self.settings.start("after_undo").filter(|_| !self.graph.nodes.is_empty()) else { return };
+        let Some(next) = self.settings.start("after_undo") else { return };
+        if self.graph.nodes.is_empty() {
+            return;
+        }
         if next.saga.is_ident(&self.item.signature.ident) {
             return errors.at(&next.saga, messages::AFTER_UNDO_ITSELF);
         }
