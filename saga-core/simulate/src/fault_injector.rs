@@ -1,31 +1,30 @@
 //! A wrapper around each step that injects faults into whole attempts.
 //!
-//! The wrapped step runs either the user's code or a model with a declared output.
+//! The wrapped step runs either the user's code or a model with a declared output. The *world* is the
+//! simulator's ledger of effects. To *deliver* a request is to run the step, so that its effect reaches the world.
+
+mod options;
 
 use super::choice::Choice;
 use super::context::Context;
 use super::events::{self, outages, reports, restores};
 use super::invariants::{backoff, base, keys, limits, once};
 use super::local_error;
-use super::long_retries::{EXPLORED_ATTEMPTS, MAX_ATTEMPTS};
+use super::long_retries::EXPLORED_ATTEMPTS;
 use super::long_steps;
-use super::network::link::{
-    arrive_before_next_attempt, arrive_late, finish_arrivals, keep_in_progress, late_delay, may_be_late,
-};
+use super::network::link::{arrive_before_next_attempt, arrive_late, finish_arrivals, keep_in_progress, late_delay};
 use super::provider::StoredError;
 use super::real_env::RealEnv;
 use super::real_env_attempt::RealEnvAttempt;
-use super::real_env_reduction;
 use super::real_step::{Outside, RealAttempt, apply_modelled_effect};
 use super::record::{Generation, Killed};
-use super::reduction;
 use super::store::SimulatedStore;
 use saga_engine::authoring::step::Commit;
 use saga_engine::authoring::step_table::{AnyStep, ApplyHooks, AttemptFuture, AttemptInput, AttemptResult};
 use saga_engine::authoring::{AttemptCx, CheckResult, DecodeError, FailureReport};
 use saga_model::contract::{Class, DEFAULT_MEMORY, Idempotency, StepContract};
 use saga_model::decide::{Outcome, RetryDefaults, can_resume};
-use saga_model::journal::Phase;
+use saga_model::journal::{Phase, Run};
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{CallNumber, RunId};
 use std::collections::HashMap;
@@ -58,6 +57,25 @@ pub(crate) struct FaultInjector {
     pub(crate) first_senders: FirstSenders,
     /// The hooks of one attempt in the real environment.
     pub(crate) hooks: Option<ApplyHooks>,
+}
+
+/// Whether faults can hit the individual requests that a step's code sends. They cannot if the attempt already has a
+/// fault as a whole.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RequestFaults {
+    On,
+    Off,
+}
+
+/// What earlier faults and events mean for a new attempt. For example, an outage that began before the attempt rejects
+/// it, and no new fault is chosen.
+struct Conditions {
+    /// The attempt's failure, if the service rejects it.
+    rejection: Option<FailureReport>,
+    /// Whether the service performs the request, but its reply is lost.
+    loses_reply: bool,
+    /// Whether the attempt gets no choice point, because it waits out a lasting fault or is one of many retries.
+    is_skipped: bool,
 }
 
 impl AnyStep for FaultInjector {
@@ -103,94 +121,39 @@ impl FaultInjector {
         let worker = self.worker;
         let contract = self.contract();
         context.chooser.gate(worker).await;
-        let verb = match phase {
-            Phase::Forward => "runs",
-            Phase::Check => "checks",
-            Phase::Undo => "undoes",
-        };
-        let label = format!("worker {worker} {verb} {} ({}), attempt {}", contract.name, cx.call, cx.attempt);
-        if let Some(violation) = self.check_start(phase, &cx).await {
-            context.chooser.report_violation(format!("{label}: {violation}"));
-        }
-        if (phase, self.generation) == (Phase::Forward, Generation::Old) {
-            once::note_old_request(&context, (cx.run, cx.call), contract.name).await;
-        }
-        restores::note_attempt(&context, phase, &cx.key).await;
+        let label = format!("worker {worker} {} {} ({}), attempt {}", verb(phase), contract.name, cx.call, cx.attempt);
+        self.note_start(phase, &cx, &label).await;
         let _limit_guard = if context.has_events { self.send_request(phase, &cx).await } else { None };
         finish_arrivals(&context, &cx).await;
+
         let call = (cx.run, cx.call);
-        // An earlier fault that still lasts, such as an outage, decides the outcome without a new choice.
-        let outages::Arrival { failure, loses_reply, is_probe } = outages::arrive(&context, call).await;
-        let rejection = failure.or_else(|| context.record().faults.rejection(contract, phase, &cx));
-        let is_polling = phase == Phase::Check && cx.attempt > 1 && context.record().faults.is_in_progress(call);
-        let is_waiting =
-            is_polling || loses_reply || rejection.is_some() || (is_probe && cx.attempt > EXPLORED_ATTEMPTS);
-        let is_skipped = context.record().long_retries.skips_attempt(&self.retries, contract, phase, &cx, is_waiting);
+        let Conditions { rejection, loses_reply, is_skipped } = self.conditions(phase, &cx).await;
         if let Some(report) = rejection {
             return Ok(Outcome::Failed(report, None).into());
         }
-        let failure = |class, message: &str| {
-            Ok(Outcome::Failed(FailureReport::internal(class, "simulated", message), None).into())
-        };
         if loses_reply {
-            self.deliver(phase, cx, input, false).await?;
-            return failure(Class::Unknown, "the reply was lost");
+            self.deliver(phase, cx, input, RequestFaults::Off).await?;
+            return Ok(simulated_failure(Class::Unknown, "the reply was lost"));
         }
         if is_skipped || !events::is_explored(&context, cx.run) {
-            return self.deliver(phase, cx, input, false).await;
+            return self.deliver(phase, cx, input, RequestFaults::Off).await;
         }
-        // List the faults that can hit this attempt, drop the redundant ones, and choose.
-        let state = context.state_hash(cx.run, &format!("{verb} {}", cx.call), &[]).await;
-        let mut options = options(contract, phase);
-        if self.may_lag(phase, &cx).await {
-            options.push(Choice::Lags);
-        }
-        if context.has_concurrent_attempt(cx.run, cx.call).await {
-            options.insert(1, Choice::Slow);
-        }
-        let must_not_repeat = phase == Phase::Forward && contract.idempotency == Idempotency::NotIdempotent;
-        if !contract.is_transactional() && reduction::may_disconnect(&context, must_not_repeat) {
-            options.push(Choice::Disconnect);
-        }
-        let is_remote = reports::is_remote(contract);
-        if phase == Phase::Forward && is_remote && reduction::may_kill(&context) {
-            options.push(Choice::Killed);
-        }
-        if context.has_events && cx.blobs.is_some() && self.declared.is_none() {
-            options.push(Choice::BlobStoreFails);
-        }
-        if is_remote {
-            options.extend(self.secondary_faults(phase, &cx));
-        }
-        options.extend(long_steps::faults(phase, &cx, self.declared.is_some()));
-        reduction::filter_secondary_faults(&context, cx.attempt, &mut options);
-        reduction::filter_attempt_faults(&context, &mut options);
-        real_env_reduction::filter_attempt(&context, contract, &mut options);
-        let choice = context.chooser.at(label, options, state).await;
-        if !choice.is_free() {
-            context.chooser.mark_disturbed((cx.run, cx.call, phase));
-        }
-        if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Killed) {
-            context.allow_delays_of_lost_worker();
-        }
-        if matches!(choice, Choice::Transient | Choice::Refused | Choice::RequestLost | Choice::DieBefore) {
-            self.note_request(phase, (cx.run, cx.call), &cx.effect_key, None);
-        }
-        // Act out the choice. The `false` keeps further faults from hitting the attempt's own requests.
+
+        let choice = self.choose_fault(phase, &cx, label).await;
         match choice {
             Choice::Slow => {
                 tokio::time::sleep(SLOW).await;
-                self.deliver(phase, cx, input, false).await
+                self.deliver(phase, cx, input, RequestFaults::Off).await
             }
-            Choice::Transient => failure(Class::Transient, "try again"),
-            Choice::Refused => failure(Class::Refused, "refused"),
-            Choice::RequestLost => failure(Class::Unknown, "the request was lost"),
+            Choice::Transient => Ok(simulated_failure(Class::Transient, "try again")),
+            Choice::Refused => Ok(simulated_failure(Class::Refused, "refused")),
+            Choice::RequestLost => Ok(simulated_failure(Class::Unknown, "the request was lost")),
             Choice::Pending => Ok(Outcome::Found(CheckResult::Pending).into()),
             Choice::Lags => Ok(Outcome::Found(CheckResult::NotApplied).into()),
             Choice::CannotTell => Ok(Outcome::Found(CheckResult::CannotTell).into()),
             Choice::DieBefore => context.chooser.die(worker).await,
             Choice::DieAfter => {
-                let _ = self.deliver(phase, cx, input, false).await;
+                let _ = self.deliver(phase, cx, input, RequestFaults::Off).await;
                 context.chooser.die(worker).await
             }
             Choice::Killed => {
@@ -198,35 +161,36 @@ impl FaultInjector {
                 context.chooser.die(worker).await
             }
             Choice::Disconnect => {
-                let attempted = self.deliver(phase, cx, input, false).await;
+                let attempted = self.deliver(phase, cx, input, RequestFaults::Off).await;
                 // The worker drops the attempt when its lease ends.
                 context.disconnect(worker).await;
                 attempted
             }
             Choice::BlobStoreFails => {
                 cx.blobs.iter().for_each(|blobs| blobs.simulate_outage());
-                self.deliver(phase, cx, input, false).await
+                self.deliver(phase, cx, input, RequestFaults::Off).await
             }
             Choice::ReplyLost => {
-                self.deliver(phase, cx, input, false).await?;
-                failure(Class::Unknown, "the reply was lost")
+                self.deliver(phase, cx, input, RequestFaults::Off).await?;
+                Ok(simulated_failure(Class::Unknown, "the reply was lost"))
             }
             Choice::Late => {
                 let late_cx = cx.clone();
-                let arrival = async move { drop(self.deliver(phase, late_cx, input, false).await) };
+                let arrival = async move { drop(self.deliver(phase, late_cx, input, RequestFaults::Off).await) };
                 arrive_before_next_attempt(&context, contract, &cx, late_delay(contract), arrival);
-                failure(Class::Unknown, "the request is delayed")
+                Ok(simulated_failure(Class::Unknown, "the request is delayed"))
             }
             Choice::InProgress => {
                 self.keep_in_progress(cx, input).await;
-                failure(Class::Unknown, "the request is still in progress")
+                Ok(simulated_failure(Class::Unknown, "the request is still in progress"))
             }
             Choice::DieAfterCheckpoint => {
                 context.allow_delays_of_lost_worker();
                 let _ = match self.real_env_attempt(phase) {
                     Some(attempt) => RealEnvAttempt { stops_at_checkpoint: true, ..attempt }.run(cx, input).await,
                     None => {
-                        long_steps::until_checkpoint(cx.reporter.clone(), self.deliver(phase, cx, input, false)).await
+                        let reporter = cx.reporter.clone();
+                        long_steps::until_checkpoint(reporter, self.deliver(phase, cx, input, RequestFaults::Off)).await
                     }
                 };
                 context.chooser.die(worker).await
@@ -237,18 +201,18 @@ impl FaultInjector {
             }
             Choice::Stopped => self.stop(phase, cx, input).await,
             Choice::LocalError => {
-                let real = self.deliver(phase, cx.clone(), input.clone(), false).await?;
-                failure(local_error::class(real, cx, input).await?, local_error::MESSAGE)
+                let real = self.deliver(phase, cx.clone(), input.clone(), RequestFaults::Off).await?;
+                Ok(simulated_failure(local_error::class(real, cx, input).await?, local_error::MESSAGE))
             }
             Choice::StoredError => {
                 if phase == Phase::Forward {
-                    self.deliver(phase, cx.clone(), input, false).await?;
+                    self.deliver(phase, cx.clone(), input, RequestFaults::Off).await?;
                 }
                 Ok(self.store_error(phase, &cx, Class::Unknown))
             }
             Choice::StoredRefusal => Ok(self.store_error(phase, &cx, Class::Refused)),
             Choice::KeyForgotten => {
-                let attempted = self.deliver(phase, cx, input, false).await;
+                let attempted = self.deliver(phase, cx, input, RequestFaults::Off).await;
                 let memory = contract.remembered().unwrap_or(DEFAULT_MEMORY);
                 context.record().faults.forgotten.push((call, phase, Instant::now() + memory));
                 context.disconnect_for(worker, memory).await;
@@ -256,6 +220,18 @@ impl FaultInjector {
             }
             _ => self.deliver_with_faults(phase, cx, input).await,
         }
+    }
+
+    /// Reports a violated invariant under the attempt's `label`, and records the attempt for later checks.
+    async fn note_start(&self, phase: Phase, cx: &AttemptCx, label: &str) {
+        let context = &self.context;
+        if let Some(violation) = self.check_start(phase, cx).await {
+            context.chooser.report_violation(format!("{label}: {violation}"));
+        }
+        if phase == Phase::Forward && self.generation == Generation::Old {
+            once::note_old_request(context, (cx.run, cx.call), self.contract().name).await;
+        }
+        restores::note_attempt(context, phase, &cx.key).await;
     }
 
     /// Checks the invariants that must hold when an attempt starts.
@@ -271,31 +247,40 @@ impl FaultInjector {
             .or(keys::check(context, phase, cx).await)
     }
 
-    fn secondary_faults(&self, phase: Phase, cx: &AttemptCx) -> Vec<Choice> {
+    /// Returns what earlier faults and events mean for this attempt.
+    async fn conditions(&self, phase: Phase, cx: &AttemptCx) -> Conditions {
+        let context = &self.context;
         let contract = self.contract();
-        let mut faults = match phase {
-            Phase::Check => return Vec::new(),
-            Phase::Undo => vec![Choice::Stopped],
-            // A request to a mock stays in progress by a fault of its own.
-            Phase::Forward if self.declared.is_none() && self.outside.traffic.has_mocks() => {
-                vec![Choice::Stopped, Choice::LocalError]
-            }
-            Phase::Forward => vec![Choice::InProgress, Choice::Stopped, Choice::LocalError],
-        };
-        // A service stores the response to the first request with a key.
-        if self.context.has_events && contract.idempotency == Idempotency::ByKey && cx.attempt == 1 {
-            if self.retries.policy(contract, phase).times <= MAX_ATTEMPTS {
-                faults.push(Choice::StoredError);
-            }
-            if phase == Phase::Forward && contract.retriable {
-                faults.push(Choice::StoredRefusal);
-            }
-            // A cron schedule would miss its times in so long an outage.
-            if !self.context.is_scheduled {
-                faults.push(Choice::KeyForgotten);
-            }
+        let call = (cx.run, cx.call);
+        let outages::Arrival { failure, loses_reply, is_probe } = outages::arrive(context, call).await;
+        let rejection = failure.or_else(|| context.record().faults.rejection(contract, phase, cx));
+
+        let is_repeated_check = phase == Phase::Check && cx.attempt > 1;
+        let is_polling = is_repeated_check && context.record().faults.is_in_progress(call);
+        let must_fail = loses_reply || rejection.is_some();
+        let is_late_probe = is_probe && cx.attempt > EXPLORED_ATTEMPTS;
+        let is_waiting = is_polling || must_fail || is_late_probe;
+        let is_skipped = context.record().long_retries.skips_attempt(&self.retries, contract, phase, cx, is_waiting);
+        Conditions { rejection, loses_reply, is_skipped }
+    }
+
+    /// Chooses the attempt's fault, and records it for the invariants. Never completes if the execution is pruned.
+    async fn choose_fault(&self, phase: Phase, cx: &AttemptCx, label: String) -> Choice {
+        let context = &self.context;
+        let state = context.state_hash(cx.run, &format!("{} {}", verb(phase), cx.call), &[]).await;
+        let options = self.options(phase, cx).await;
+        let choice = context.chooser.at(label, options, state).await;
+        if !choice.is_free() {
+            context.chooser.mark_disturbed((cx.run, cx.call, phase));
         }
-        faults
+        if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Killed) {
+            context.allow_delays_of_lost_worker();
+        }
+        // These requests are never delivered, but the simulated provider can still report that they have failed.
+        if matches!(choice, Choice::Transient | Choice::Refused | Choice::RequestLost | Choice::DieBefore) {
+            self.note_request(phase, (cx.run, cx.call), &cx.effect_key, None);
+        }
+        choice
     }
 
     async fn keep_in_progress(&self, cx: AttemptCx, input: AttemptInput) {
@@ -303,7 +288,7 @@ impl FaultInjector {
         let late_cx = cx.clone();
         let arrival = async move {
             let late_cx = late_cx.with_timeout(injector.contract().timeout);
-            drop(injector.deliver(Phase::Forward, late_cx, input, false).await);
+            drop(injector.deliver(Phase::Forward, late_cx, input, RequestFaults::Off).await);
         };
         keep_in_progress(&self.context, self.contract(), &cx, arrival).await;
     }
@@ -315,7 +300,7 @@ impl FaultInjector {
         if phase == Phase::Forward {
             self.keep_in_progress(cx, input).await;
         } else {
-            self.deliver(phase, cx, input, false).await?;
+            self.deliver(phase, cx, input, RequestFaults::Off).await?;
         }
         if is_resumable {
             long_steps::use_up_budget(&self.context, self.worker, call).await;
@@ -341,7 +326,7 @@ impl FaultInjector {
         context.record().killed.push(Killed { worker, call: (cx.run, cx.call), lease_end });
         let key = context.world.sent_as(&cx.effect_key);
         let is_late = !self.contract().may_be_sent_again();
-        let arrival = async move { drop(self.deliver(Phase::Forward, cx, input, false).await) };
+        let arrival = async move { drop(self.deliver(Phase::Forward, cx, input, RequestFaults::Off).await) };
         if is_late {
             let delay = lease_end.since(context.now()).saturating_sub(Duration::from_secs(1));
             arrive_late(context, delay, key, arrival);
@@ -375,13 +360,17 @@ impl FaultInjector {
         let contract = self.contract();
         let context = &self.context;
         let (Phase::Check, Some(verification)) = (phase, contract.verification) else { return false };
-        let since = context.with_run(cx.run, |run| run.step(cx.call).and_then(|step| step.doubt)).await.ok().flatten();
+        let doubt_of_call = |run: &Run| run.step(cx.call).and_then(|step| step.doubt);
+        let unknown_since = context.with_run(cx.run, doubt_of_call).await.ok().flatten();
         // Ignore an unknown outcome recorded at or before the last clock jump: its timestamp may be the time after the
         // jump, although the request was sent much earlier.
-        let since = since.filter(|since| Some(*since) > context.record().jumped_to);
-        let in_time = || since.is_some_and(|since| context.now() < since.plus(verification.settle));
+        let unknown_since = unknown_since.filter(|since| Some(*since) > context.record().jumped_to);
+        let is_settling = || unknown_since.is_some_and(|since| context.now() < since.plus(verification.settle));
         let is_unbounded = !verification.declares_settle() && contract.idempotency == Idempotency::NotIdempotent;
-        context.world.has_effect(&context.world.sent_as(&cx.effect_key)) && (is_unbounded || in_time())
+        if !context.world.has_effect(&context.world.sent_as(&cx.effect_key)) {
+            return false;
+        }
+        is_unbounded || is_settling()
     }
 
     /// Executes the request, and records its outcome so that the simulated provider can report it later.
@@ -390,27 +379,28 @@ impl FaultInjector {
         phase: Phase,
         cx: AttemptCx,
         input: AttemptInput,
-        has_faults: bool,
+        faults: RequestFaults,
     ) -> Result<AttemptResult, DecodeError> {
         let call = (cx.run, cx.call);
         let key = cx.effect_key.clone();
-        let attempted = self.take_effect(phase, cx, input, has_faults).await?;
+        let attempted = self.take_effect(phase, cx, input, faults).await?;
         self.note_request(phase, call, &key, Some(&attempted.outcome));
         once::after_effect(&self.context).await;
         Ok(attempted)
     }
 
-    /// Runs the step's code or its model. With `has_faults`, faults can hit the requests that the code sends.
+    /// Runs the step's code or its model.
     async fn take_effect(
         &self,
         phase: Phase,
         cx: AttemptCx,
         input: AttemptInput,
-        has_faults: bool,
+        faults: RequestFaults,
     ) -> Result<AttemptResult, DecodeError> {
         let contract = self.contract();
         let world = &self.context.world;
         let key = world.sent_as(&cx.effect_key);
+        let has_faults = faults == RequestFaults::On;
         if let Some(attempt) = self.real_env_attempt(phase) {
             return RealEnvAttempt { has_faults, ..attempt }.run(cx, input).await;
         }
@@ -483,17 +473,17 @@ impl FaultInjector {
     ) -> Result<AttemptResult, DecodeError> {
         let contract = self.contract();
         let chooser = &self.context.chooser;
-        let is_real = self.declared.is_none() && !contract.is_transactional();
-        let is_first = phase == Phase::Forward && cx.attempt == 1 && !contract.is_read_only();
+        let runs_user_code = self.declared.is_none() && !contract.is_transactional();
+        let is_first_write = phase == Phase::Forward && cx.attempt == 1 && !contract.is_read_only();
         let verification = match contract.verification {
-            Some(verification) if is_real && is_first && chooser.is_happy_path() => verification,
-            _ => return self.deliver(phase, cx, input, true).await,
+            Some(verification) if runs_user_code && is_first_write && chooser.is_happy_path() => verification,
+            _ => return self.deliver(phase, cx, input, RequestFaults::On).await,
         };
         let has_mocks = self.outside.traffic.has_mocks();
         if has_mocks {
             self.real(Phase::Check).run(cx.clone(), input.clone()).await?;
         }
-        let attempted = self.deliver(phase, cx.clone(), input.clone(), true).await?;
+        let attempted = self.deliver(phase, cx.clone(), input.clone(), RequestFaults::On).await?;
         let uses_network = has_mocks || self.context.world.is_network_user(contract.function());
         if uses_network && matches!(attempted.outcome, Outcome::Done(_)) && chooser.is_happy_path() {
             let may_lag = verification.declares_settle();
@@ -532,28 +522,14 @@ impl FaultInjector {
     }
 }
 
-fn options(contract: &StepContract, phase: Phase) -> Vec<Choice> {
-    if contract.is_transactional() {
-        // The remaining faults are injected when the transaction commits.
-        let mut options = vec![Choice::Go, Choice::Transient, Choice::DieBefore];
-        if phase == Phase::Undo || !contract.retriable {
-            options.push(Choice::Refused);
-        }
-        return options;
-    }
-    let mut options = vec![Choice::Go, Choice::Transient, Choice::DieBefore, Choice::DieAfter];
+fn verb(phase: Phase) -> &'static str {
     match phase {
-        Phase::Forward => {
-            options.extend([Choice::RequestLost, Choice::ReplyLost]);
-            if !contract.retriable {
-                options.push(Choice::Refused);
-            }
-            if may_be_late(contract) {
-                options.push(Choice::Late);
-            }
-        }
-        Phase::Check => options.extend([Choice::Pending, Choice::CannotTell]),
-        Phase::Undo => options.extend([Choice::RequestLost, Choice::ReplyLost, Choice::Refused]),
+        Phase::Forward => "runs",
+        Phase::Check => "checks",
+        Phase::Undo => "undoes",
     }
-    options
+}
+
+fn simulated_failure(class: Class, message: &str) -> AttemptResult {
+    Outcome::Failed(FailureReport::internal(class, "simulated", message), None).into()
 }
