@@ -128,11 +128,14 @@ impl Chooser {
         if let Some((known, left)) = &self.known
             && number >= self.first_new
             && !matches!(inner.strategy, Strategy::Random(_))
-            && (known.has(state, *left) || !inner.states.insert(state))
         {
-            inner.pruned_at = Some(state);
-            self.wake_driver.notify_one();
-            return None;
+            let is_explored = known.has(state, *left);
+            // The insert fails if this execution has been in the same state before, and so runs in a cycle.
+            if is_explored || !inner.states.insert(state) {
+                inner.pruned_at = Some(state);
+                self.wake_driver.notify_one();
+                return None;
+            }
         }
         let default = options.first().copied().unwrap_or(Choice::Go);
         let taken = match inner.schedule.get(&number).copied() {
@@ -150,17 +153,7 @@ impl Chooser {
                     let receive = Choice::Receive(*message);
                     if options.contains(&receive) { receive } else { default }
                 }
-                Strategy::Random(state) => {
-                    let roll = next_random(state);
-                    let candidate = options[(next_random(state) % options.len().max(1) as u64) as usize];
-                    // Few choice points offer events but no faults, so take their events more often.
-                    let odds = if options.iter().all(|option| option.cost().faults == 0) { 3 } else { 8 };
-                    if candidate.is_free() || default.is_restore() || roll.is_multiple_of(odds) {
-                        candidate
-                    } else {
-                        default
-                    }
-                }
+                Strategy::Random(generator) => pick_at_random(generator, &options, default),
             },
         };
         inner.visited.push(ChoicePoint { label, options, taken, state });
@@ -336,6 +329,21 @@ impl Chooser {
     pub(crate) fn is_healthy(&self, worker: u32) -> bool {
         self.frozen_until(worker).is_none() && !self.is_dead(worker)
     }
+}
+
+/// Draws one of `options`. If it counts against the budget, usually returns `default` instead, so that faults are rare.
+///
+/// Always draws two numbers, in the same order, so that a seed keeps its schedule.
+fn pick_at_random(generator: &mut u64, options: &[Choice], default: Choice) -> Choice {
+    let roll = next_random(generator);
+    let index = next_random(generator) % options.len().max(1) as u64;
+    let candidate = options[index as usize];
+    if candidate.is_free() || default.is_restore() {
+        return candidate;
+    }
+    // Few choice points offer events but no faults, so take their events more often.
+    let odds = if options.iter().all(|option| option.cost().faults == 0) { 3 } else { 8 };
+    if roll.is_multiple_of(odds) { candidate } else { default }
 }
 
 /// SplitMix64, which is small and gives the same sequence on every platform.

@@ -160,10 +160,12 @@ struct Driver<'a> {
     /// The waits for which a response has been chosen, each with the number of restores before that.
     decided: BTreeSet<(RunId, CallNumber, usize)>,
     /// The value of [`Pace::changes`] when the workers were last idle.
-    seen: u64,
+    changes_when_idle: u64,
 }
 
+/// What the driver's loop does next.
 enum Next {
+    /// Looks at the runs again at once.
     Again,
     /// Sleeps until something happens, at most for this long.
     Sleep(Duration),
@@ -231,7 +233,7 @@ impl<'a> Driver<'a> {
             fleet: Fleet::new(context.clone(), setup, threads),
             context,
             decided: BTreeSet::new(),
-            seen: 0,
+            changes_when_idle: 0,
         }
     }
 
@@ -245,7 +247,9 @@ impl<'a> Driver<'a> {
         // Prefer a violation that was reported earlier, because it may have caused this one.
         let first_violation = |violation| chooser.violation().unwrap_or(violation);
         loop {
-            chooser.violation().map_or(Ok(()), Err)?;
+            if let Some(violation) = chooser.violation() {
+                return Err(violation);
+            }
             if chooser.pruned_at().is_some() {
                 return Ok(ScheduleEnd::Pruned);
             }
@@ -367,7 +371,8 @@ impl<'a> Driver<'a> {
     /// Waits until the workers are idle. Then performs an event, responds to a waiting run, or lets time pass.
     async fn next_with_events(&mut self) -> Result<Next, String> {
         let context = &*self.context;
-        if tokio::time::timeout(IDLE, context.chooser.wake_driver.notified()).await.is_ok() {
+        let are_workers_busy = tokio::time::timeout(IDLE, context.chooser.wake_driver.notified()).await.is_ok();
+        if are_workers_busy {
             return Ok(Next::Again);
         }
         pauses::resume_saga_when_due(context).await;
@@ -377,26 +382,26 @@ impl<'a> Driver<'a> {
             self.fleet.poll_now();
             return Ok(Next::Again);
         }
-        if !self.fleet.has_started || (due.is_some() && handovers::is_under_way(context, &runs)) {
+        if !self.fleet.has_started {
             return Ok(self.sleep_until(due));
         }
+        if due.is_some() && handovers::is_under_way(context, &runs) {
+            return Ok(self.sleep_until(due));
+        }
+
         // The workers are idle. Check the invariants and offer events, but only if something has changed since last
         // time.
         let changes = context.pace().changes;
-        if std::mem::replace(&mut self.seen, changes) != changes && !context.record().long_retries.skipped_last_commit {
-            if self.is_settled(&runs) {
-                invariants::when_settled(context, &runs).await.map_or(Ok(()), Err)?;
+        let has_changed = changes != self.changes_when_idle;
+        self.changes_when_idle = changes;
+        if has_changed && !context.record().long_retries.skipped_last_commit {
+            if self.is_settled(&runs)
+                && let Some(violation) = invariants::when_settled(context, &runs).await
+            {
+                return Err(violation);
             }
             events::forget_closed_topics(context, &runs).await;
-            let options = [Choice::Go].into_iter().chain(events::when_idle(context, &runs).await).collect();
-            // The label is part of the state hash, and these registers are not. Without it, the search would take an
-            // end with a leftover for one that it has explored.
-            let label = if sweeps::has_leftovers(context, &runs).await {
-                "the workers are idle, and an ended run has left a register"
-            } else {
-                "the workers are idle"
-            };
-            match context.choose(None, label.to_owned(), options).await {
+            match self.choose_idle_event(&runs).await {
                 Some(Choice::Go) => {}
                 Some(Choice::Event(event)) => {
                     events::perform(context, event).await;
@@ -408,24 +413,49 @@ impl<'a> Driver<'a> {
         if events::respond(context, &runs).await {
             return Ok(Next::Again);
         }
+
         // Nothing needs a response. Let time pass until a run is due or the saga's pause ends.
-        let resumed = context.record().saga_pause.as_ref().map(|pause| pause.until);
-        if let Some(next) = due.into_iter().chain(resumed).min() {
-            return Ok(self.sleep_until(Some(next)));
+        let pause_end = context.record().saga_pause.as_ref().map(|pause| pause.until);
+        if let Some(earliest) = due.into_iter().chain(pause_end).min() {
+            return Ok(self.sleep_until(Some(earliest)));
         }
-        // No timer is left. Wait for attempts and requests in flight, and end the execution once there are none.
-        let is_quiet = context.pace().idle_for(context.now()) > HORIZON + context.lease * 4;
-        match runs.iter().find(|run| context.has_healthy_worker(&run.row)) {
-            Some(run) if is_quiet && !run.is_attempting() => {
+        self.next_without_timers(&runs).await
+    }
+
+    /// Chooses between no event and the events that can hit idle workers. Returns `None` if the execution is pruned.
+    async fn choose_idle_event(&self, runs: &Runs) -> Option<Choice> {
+        let context = &*self.context;
+        let mut options = vec![Choice::Go];
+        options.extend(events::when_idle(context, runs).await);
+        // An ended run may leave a register for the sweep, such as its `exclusive` key. The state hash covers the
+        // label but not that register, so without its own label this state would be pruned as already explored.
+        let label = if sweeps::has_leftovers(context, runs).await {
+            "the workers are idle, and an ended run has left a register"
+        } else {
+            "the workers are idle"
+        };
+        context.choose(None, label.to_owned(), options).await
+    }
+
+    /// Waits for attempts and requests in flight. Once there are none, finishes a deploy, ends the pauses, or else ends
+    /// the execution.
+    async fn next_without_timers(&self, runs: &Runs) -> Result<Next, String> {
+        let context = &*self.context;
+        let is_long_idle = context.pace().idle_for(context.now()) > HORIZON + context.lease * 4;
+        if let Some(run) = runs.iter().find(|run| context.has_healthy_worker(&run.row)) {
+            if is_long_idle && !run.is_attempting() {
                 let reason = run.row.why.as_deref().unwrap_or_default();
                 return Err(format!("a worker has held `{}` for days without progress: {reason}", run.saga));
             }
-            Some(_) => return Ok(self.sleep_until(None)),
-            None if context.world.has_requests_in_flight() => return Ok(self.sleep_until(None)),
-            None => {}
+            return Ok(self.sleep_until(None));
         }
-        invariants::pauses::check_ends(context, &runs).map_or(Ok(()), Err)?;
-        Ok(if events::release(context, &runs).await { Next::Again } else { Next::End })
+        if context.world.has_requests_in_flight() {
+            return Ok(self.sleep_until(None));
+        }
+        if let Some(violation) = invariants::pauses::check_ends(context, runs) {
+            return Err(violation);
+        }
+        Ok(if events::release(context, runs).await { Next::Again } else { Next::End })
     }
 
     /// Whether the workers have consumed all input: no open run is leased, quarantined or unclaimable.
@@ -437,15 +467,15 @@ impl<'a> Driver<'a> {
 
     /// Whether no run can make progress. Chooses a response to each new wait that it finds.
     async fn all_idle(&mut self, rows: &[RunRow]) -> bool {
-        let mut all = true;
+        let mut are_all_idle = true;
         // Only after a restore does anybody decide a review.
         let is_restored = self.context.loss().is_some();
         // A worker may freeze while a cancel settles the run's review, and commit that when it resumes.
         let has_frozen = self.context.chooser.has_frozen_a_worker();
         let is_active = |row: &&RunRow| {
-            row.state != State::Review
-                || (is_restored && row.quarantined.is_none())
-                || (has_frozen && row.worker.is_some())
+            let awaits_decision = is_restored && row.quarantined.is_none();
+            let may_commit_later = has_frozen && row.worker.is_some();
+            row.state != State::Review || awaits_decision || may_commit_later
         };
         for row in rows.iter().filter(|row| !row.state.is_terminal()).filter(is_active) {
             if row.worker.is_some() {
@@ -454,18 +484,18 @@ impl<'a> Driver<'a> {
             if self.context.pace().is_polling(row.run) {
                 // The run is waiting for an `exclusive` key. If the key's holder is waiting for a message, this run
                 // eventually stops polling and counts as idle.
-                all &= self.due(row).await.is_none();
+                are_all_idle &= self.due(row).await.is_none();
             } else if row.state == State::Waiting {
                 let Some(waits_forever) = self.respond_to_wait(row).await else { return false };
                 // Keep going, because other runs may need a response too.
-                all &= waits_forever;
+                are_all_idle &= waits_forever;
             } else if row.due.is_some() {
                 // The run will be claimed again, for example after a quarantine. An unwind that waits for a child has
                 // no due time.
                 return false;
             }
         }
-        all
+        are_all_idle
     }
 
     /// Chooses a response to a new wait and returns `None`. If there is no new wait, returns whether the run waits
@@ -526,7 +556,9 @@ impl<'a> Driver<'a> {
         if let Starter::Schedule(overlap) = setup.starter {
             violation = violation.or_else(|| super::scheduled_start::check(&end, overlap));
         }
-        context.chooser.violation().or(violation).map_or(Ok(()), Err)?;
+        if let Some(violation) = context.chooser.violation().or(violation) {
+            return Err(violation);
+        }
         // A user's check may assume that no review opens, because the faults that the test allows cannot use up the
         // retries. But one secondary fault, such as a stored error, can use up all of them, and a free fault comes on
         // top of the allowed number. If such a schedule ends in a review, list the failed checks as excused instead of

@@ -68,24 +68,7 @@ impl Simulation {
         (summary.ends, summary.states) = search.ends();
         summary.schedules = summary.ends.values().fold(0, |all, times| all.saturating_add(*times));
         summary.pruned = summary.schedules.saturating_sub(summary.played);
-        // Run the random schedules, and count the states that the search has not reached.
-        let mut new_states = HashSet::new();
-        let random = usize::try_from(self.setup.walks).unwrap_or(usize::MAX);
-        for offset in (0..random).step_by(self.batch_size()) {
-            let executions = in_parallel(self.batch_size().min(random - offset), |number| {
-                let strategy = Strategy::Random(self.setup.seed.wrapping_add((offset + number) as u64));
-                // An empty set of explored states prunes nothing, but enables the hashing that the state count needs.
-                let known = if self.setup.only_walks { None } else { Some(Default::default()) };
-                self.compare_stores(self.execute(&Schedule::default(), strategy, known), Mode::CURRENT)
-            });
-            for execution in executions {
-                tried.extend(&execution.tried);
-                self.note_excused(&mut summary, &execution);
-                let states = execution.visited.iter().map(|visited| visited.state);
-                new_states.extend(states.filter(|state| !search.known.has(*state, Budget::default())));
-                count_schedule(&mut summary, &execution, || self.text_of(Mode::CURRENT, &execution))?;
-            }
-        }
+        let new_states = self.run_random_schedules(&search, &mut summary, &mut tried)?;
         if self.setup.events.is_some() && self.sagas.can_use_direct_claims() {
             // Users' tests look for this name among the events.
             let separate = summary.events.get(Kind::SeparateClaims.event().name()).copied().unwrap_or(0);
@@ -98,16 +81,47 @@ impl Simulation {
             self.search_with_free_fault(&mut summary, &mut tried)?;
         }
         self.test_the_check(happy_path).map_err(Counterexample::without_schedule)?;
-        summary.states += if self.setup.only_walks { 0 } else { new_states.len() };
-        // List the steps and features that no schedule has exercised.
+        summary.states += if self.setup.only_walks { 0 } else { new_states };
+        self.list_unexercised(&tried, &mut summary);
+        summary.took = started.elapsed();
+        Ok(summary)
+    }
+
+    /// Executes the random schedules. Returns the number of states that they have reached and `search` has not.
+    fn run_random_schedules(
+        &self,
+        search: &Search,
+        summary: &mut Summary,
+        tried: &mut BTreeSet<StepPath>,
+    ) -> Result<usize, Box<Counterexample>> {
+        let mut new_states = HashSet::new();
+        let random = usize::try_from(self.setup.walks).unwrap_or(usize::MAX);
+        for offset in (0..random).step_by(self.batch_size()) {
+            let executions = in_parallel(self.batch_size().min(random - offset), |number| {
+                let strategy = Strategy::Random(self.setup.seed.wrapping_add((offset + number) as u64));
+                // An empty set of explored states prunes nothing, but enables the hashing that the state count needs.
+                let known = if self.setup.only_walks { None } else { Some(Default::default()) };
+                self.compare_stores(self.execute(&Schedule::default(), strategy, known), Mode::CURRENT)
+            });
+            for execution in executions {
+                tried.extend(&execution.tried);
+                self.note_excused(summary, &execution);
+                let states = execution.visited.iter().map(|visited| visited.state);
+                new_states.extend(states.filter(|state| !search.known.has(*state, Budget::default())));
+                count_schedule(summary, &execution, || self.text_of(Mode::CURRENT, &execution))?;
+            }
+        }
+        Ok(new_states.len())
+    }
+
+    /// Lists the steps and features that no schedule has exercised.
+    fn list_unexercised(&self, tried: &BTreeSet<StepPath>, summary: &mut Summary) {
         let family = definitions_of(self.sagas.definition());
         let all = family.values().copied().flat_map(Definition::steps);
         let missing = all.filter(|step| !tried.contains(&step.function()) && !family.contains_key(step.name));
         summary.never_ran = BTreeSet::from_iter(missing.map(|step| step.name)).into_iter().collect();
         summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
-        coverage::list_untested(&self.sagas, &self.setup, &mut summary);
-        summary.took = started.elapsed();
-        Ok(summary)
+        coverage::list_untested(&self.sagas, &self.setup, summary);
     }
 
     /// Executes every schedule within the budget, except those that reach an explored state.
@@ -164,10 +178,10 @@ impl Simulation {
         summary: &mut Summary,
         tried: &mut BTreeSet<StepPath>,
     ) -> Result<(), Box<Counterexample>> {
-        let mut own = Summary { excused: std::mem::take(&mut summary.excused), ..Summary::default() };
-        self.search(Budget::WITH_FREE_FAULT, &mut own, tried)?;
-        summary.played_with_free_fault = own.played;
-        summary.excused = own.excused;
+        let mut separate = Summary { excused: std::mem::take(&mut summary.excused), ..Summary::default() };
+        self.search(Budget::WITH_FREE_FAULT, &mut separate, tried)?;
+        summary.played_with_free_fault = separate.played;
+        summary.excused = separate.excused;
         Ok(())
     }
 
@@ -320,7 +334,7 @@ fn fails_alike(first: &Execution, second: &Execution) -> bool {
     let choices = |execution: &Execution| Vec::from_iter(execution.visited.iter().map(|point| point.taken));
     match (violation_in_replay(first), violation_in_replay(second)) {
         // A message can quote a request with a run's ID, which differs between executions.
-        (Some(one), Some(other)) => one == other || choices(first) == choices(second),
+        (Some(first_text), Some(second_text)) => first_text == second_text || choices(first) == choices(second),
         _ => matches!((&first.end, &second.end), (ScheduleEnd::Endless, ScheduleEnd::Endless)),
     }
 }

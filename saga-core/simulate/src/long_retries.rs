@@ -45,7 +45,9 @@ impl LongRetries {
         let policy = defaults.policy(contract, phase);
         let is_reduced = policy == Retry::PATIENT || policy != RetryDefaults::BUILT_IN.policy(contract, phase);
         // Attempts beyond `times`, as after `retry_after`, are choice points, so that an endless series is reported.
-        let skips = is_waiting || (is_reduced && cx.attempt > EXPLORED_ATTEMPTS && cx.attempt < policy.times);
+        let is_in_the_middle = cx.attempt > EXPLORED_ATTEMPTS && cx.attempt < policy.times;
+        let is_redundant = is_reduced && is_in_the_middle;
+        let skips = is_waiting || is_redundant;
         if skips {
             self.calls.insert((cx.run, cx.call));
         } else {
@@ -59,8 +61,12 @@ impl LongRetries {
         let mut is_retry = |entry: &NewEntry| {
             let Some(call) = entry.call.map(|call| (append.run, call)) else { return false };
             // The first wait at a breaker is explored, because it leaves the run without a timer for its retry.
-            let repeats =
-                RETRY_ENTRIES.contains(&entry.kind) || (entry.kind == "breaker_awaited" && !self.awaited.insert(call));
+            let repeats = if entry.kind == "breaker_awaited" {
+                let is_first_wait = self.awaited.insert(call);
+                !is_first_wait
+            } else {
+                RETRY_ENTRIES.contains(&entry.kind)
+            };
             repeats && self.calls.contains(&call)
         };
         self.skipped_last_commit = if append.entries.is_empty() {

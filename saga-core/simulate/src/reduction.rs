@@ -43,21 +43,33 @@ pub(crate) fn filter_secondary_faults(context: &Context, attempt: u32, options: 
     let has_had_event = context.chooser.has_had_event();
     let has_competitors = !context.record().competitors.is_empty();
     options.retain(|option| {
+        if !option.is_secondary() {
+            return true;
+        }
         let may_follow_event = has_competitors && *option == Choice::InProgress;
-        !option.is_secondary() || (is_allowed && (!has_had_event || may_follow_event))
+        if has_had_event && !may_follow_event {
+            return false;
+        }
+        is_allowed
     });
 }
 
 /// Whether to offer a disconnect. A disconnected worker differs from a dead one only in that it keeps its memory, so
 /// the search injects a disconnect only during an attempt that must not be repeated.
 pub(crate) fn may_disconnect(context: &Context, must_not_repeat: bool) -> bool {
-    context.has_events && (must_not_repeat || !context.chooser.is_searching())
+    if !context.has_events {
+        return false;
+    }
+    must_not_repeat || !context.chooser.is_searching()
 }
 
 /// Whether to offer an early takeover. The search injects it only as a schedule's first deviation, because it differs
 /// from another death only in what happens afterwards.
 pub(crate) fn may_kill(context: &Context) -> bool {
-    context.has_events && (context.chooser.is_happy_path() || !context.chooser.is_searching())
+    if !context.has_events {
+        return false;
+    }
+    context.chooser.is_happy_path() || !context.chooser.is_searching()
 }
 
 pub(crate) fn filter_commit_faults(context: &Context, append: &Append, options: &mut Vec<Choice>) {
@@ -98,9 +110,10 @@ pub(crate) fn filter_commit_events(context: &Context, runs: &Runs, events: &mut 
     }
     events.retain(|event| {
         let run = runs.get(usize::from(event.run));
-        let is_unsettled = run
-            .and_then(|run| run.step(event.call()))
-            .is_some_and(|step| step.undone.is_none() && (step.status == StepStatus::Open || step.undo.started > 0));
+        let is_unsettled = run.and_then(|run| run.step(event.call())).is_some_and(|step| {
+            let is_under_way = step.status == StepStatus::Open || step.undo.started > 0;
+            is_under_way && step.undone.is_none()
+        });
         match event.kind {
             Kind::ReportApplied | Kind::ReportFailed | Kind::ReportFailedUntimed => is_unsettled,
             Kind::Rewind => run.is_some_and(|run| !run.past_pivot() && run.open_review().is_none()),
