@@ -28,17 +28,18 @@ impl Adoptable {
     }
 
     pub(super) fn options(&self) -> Vec<Event> {
-        let step_events = |(call, contract, _): &(CallNumber, &StepContract, Payload)| {
-            let in_doubt = if !contract.writes_in_a_transaction() && !contract.is_read_only() {
-                Some(Kind::AdoptInDoubt)
-            } else {
-                None
-            };
-            [Kind::Adopt].into_iter().chain(in_doubt).map(|kind| kind.event().at(*call)).collect::<Vec<_>>()
-        };
         // If the saga starts with a wait or a child, adopt the run with no completed steps.
-        let without_evidence = if self.0.is_empty() { Some(Kind::Adopt.event()) } else { None };
-        self.0.iter().flat_map(step_events).chain(without_evidence).collect()
+        if self.0.is_empty() {
+            return vec![Kind::Adopt.event()];
+        }
+        let mut events = Vec::new();
+        for (call, contract, _) in &self.0 {
+            events.push(Kind::Adopt.event().at(*call));
+            if !contract.writes_in_a_transaction() && !contract.is_read_only() {
+                events.push(Kind::AdoptInDoubt.event().at(*call));
+            }
+        }
+        events
     }
 
     /// Adopts the run. If the engine refuses the adoption, the run starts as usual.

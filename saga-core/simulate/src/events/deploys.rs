@@ -34,7 +34,11 @@ pub(super) fn overlap_at_commit(context: &Context, runs: &Runs, append: &Append)
 fn is_deployed(context: &Context) -> bool {
     let rollout = context.record().rollout;
     let has_old_code = !context.sagas.old_declarations.is_empty() && !context.is_scheduled;
-    rollout == Rollout::Deployed || (rollout == Rollout::None && has_old_code)
+    match rollout {
+        Rollout::Deployed => true,
+        Rollout::None => has_old_code,
+        _ => false,
+    }
 }
 
 fn can_overlap(context: &Context) -> bool {
@@ -77,7 +81,10 @@ fn advance(record: &mut Record, kind: Kind) {
         Kind::StartOld => record.rollout = Rollout::Before,
         Kind::Deploy => record.rollout = Rollout::Deployed,
         Kind::Overlap => record.rollout = Rollout::Overlap,
-        Kind::Rollback => (record.rollout, record.stopping) = (Rollout::RolledBack, Some(Generation::New)),
+        Kind::Rollback => {
+            record.rollout = Rollout::RolledBack;
+            record.stopping = Some(Generation::New);
+        }
         // `Restart`: the current workers stop cleanly, and others of the same generation replace them.
         _ => {
             record.restarts += 1;

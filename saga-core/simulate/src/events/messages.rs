@@ -15,6 +15,7 @@ use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{InboxKind, InboxPost, ReviewRow};
 use std::time::Duration;
 
+/// Returns the run's open signal waits. A run that unwinds reads no signals, so it has none.
 fn awaited(run: &RunSnapshot) -> impl Iterator<Item = (CallNumber, &str)> {
     signal_waits(run).filter(|_| run.is_forward())
 }
@@ -62,17 +63,28 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot, reviews
     events
 }
 
-/// Sends a message with this deduplication ID. Returns whether it reached the inbox, or `None` if it was refused.
-async fn deliver(context: &Context, run: RunId, message: usize, id: &str) -> Result<Option<bool>, ClientError> {
+/// What became of a message that was sent with a deduplication ID.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Delivery {
+    /// The message was refused, or new workers do not know the run's saga.
+    NotAccepted,
+    /// The message was accepted, and dropped as a duplicate.
+    Dropped,
+    /// The message was added to the inbox.
+    Stored,
+}
+
+/// Sends a message with this deduplication ID.
+async fn deliver(context: &Context, run: RunId, message: usize, id: &str) -> Result<Delivery, ClientError> {
     let before = context.inbox_last(run).await;
     let known = &context.messages[message];
     let saga = context.with_run(run, |run| context.declarations(run).map(|saga| saga.definition)).await?;
-    let Some(saga) = saga else { return Ok(None) };
+    let Some(saga) = saga else { return Ok(Delivery::NotAccepted) };
     let client = &context.operators.client;
     let sent = async { client.untyped_run(saga, run).await?.send_once(known.name, known.payload.clone(), id).await };
     match sent.await {
         Ok(()) => {}
-        Err(ClientError::Refused(_)) => return Ok(None),
+        Err(ClientError::Refused(_)) => return Ok(Delivery::NotAccepted),
         Err(error) => return Err(error),
     }
     // Look up the item by its ID, because related runs may have written to the inbox in the meantime.
@@ -81,28 +93,29 @@ async fn deliver(context: &Context, run: RunId, message: usize, id: &str) -> Res
         None => None,
     };
     let item = stored.unwrap_or(context.inbox_last(run).await);
-    if item > before {
-        context.record().messages.push(Sent { run, item, message, id: id.to_owned(), is_dropped: false });
+    if item <= before {
+        return Ok(Delivery::Dropped);
     }
-    Ok(Some(item > before))
+    context.record().messages.push(Sent { run, item, message, id: id.to_owned(), is_dropped: false });
+    Ok(Delivery::Stored)
 }
 
 /// Sends the message that a run waits for. If a rewind discarded an earlier copy, tries its deduplication ID first.
 pub(super) async fn send(context: &Context, run: RunId, message: usize) -> Result<(), ClientError> {
-    let (fresh, repeated) = {
+    let (fresh_id, discarded_id) = {
         let record = context.record();
         let last = record.messages.iter().rfind(|sent| (sent.run, sent.message) == (run, message));
-        (format!("message {}", record.messages.len()), last.filter(|sent| sent.is_dropped).map(|sent| sent.id.clone()))
+        let discarded_id = last.filter(|sent| sent.is_dropped).map(|sent| sent.id.clone());
+        (format!("message {}", record.messages.len()), discarded_id)
     };
-    // `None` means not sent or refused, `Some(false)` dropped as a duplicate, and `Some(true)` added to the inbox.
-    let mut delivered = None;
-    if let Some(id) = repeated {
-        delivered = deliver(context, run, message, &id).await?;
+    let mut delivery = Delivery::NotAccepted;
+    if let Some(id) = discarded_id {
+        delivery = deliver(context, run, message, &id).await?;
     }
-    if delivered.is_none() {
-        delivered = deliver(context, run, message, &fresh).await?;
+    if delivery == Delivery::NotAccepted {
+        delivery = deliver(context, run, message, &fresh_id).await?;
     }
-    if delivered == Some(false) {
+    if delivery == Delivery::Dropped {
         let name = context.messages[message].name;
         let violation = format!("`{name}` was accepted and dropped as a duplicate, although the run never received it");
         context.chooser.report_violation(violation);
@@ -115,13 +128,13 @@ pub(super) async fn resend(context: &Context, run: &RunSnapshot) -> Result<(), C
     let last = context.record().messages.iter().rfind(|sent| sent.run == run.id && !sent.is_dropped).cloned();
     let Some(Sent { message, id, .. }) = last else { return Ok(()) };
     let Message { name, body, .. } = &context.messages[message];
-    if deliver(context, run.id, message, &id).await? == Some(true) {
+    if deliver(context, run.id, message, &id).await? == Delivery::Stored {
         context.chooser.report_violation(format!("`{name}` was delivered twice under one deduplication ID"));
     }
     let signals = context.declarations(run).map(|declared| declared.definition.signals()).unwrap_or_default();
     let other = context.messages.iter().position(|other| signals.contains(&other.name) && other.body != *body);
     if let Some(other) = other
-        && deliver(context, run.id, other, &id).await? == Some(false)
+        && deliver(context, run.id, other, &id).await? == Delivery::Dropped
     {
         let violation = format!("another message under the deduplication ID of `{name}` was accepted and dropped");
         context.chooser.report_violation(violation);

@@ -34,6 +34,7 @@ pub(super) fn is_explored(context: &Context, run: RunId) -> bool {
     !context.record().competitors.contains(&run)
 }
 
+/// Returns the events that can occur before the first worker starts.
 pub(super) fn before_start(context: &Context, adoptable: &adoption::Adoptable) -> Vec<Choice> {
     let mut events = Vec::from_iter(deploys::before_start(context));
     if context.chooser.allows_event() {
@@ -48,6 +49,7 @@ pub(super) fn before_start(context: &Context, adoptable: &adoption::Adoptable) -
     events.into_iter().map(Choice::Event).collect()
 }
 
+/// Returns the events that can race with the commit of `append`.
 pub(super) async fn before_commit(context: &Context, append: &Append) -> Vec<Choice> {
     if !context.chooser.allows_event() || reduction::skips_events_before(context, append) {
         return Vec::new();
@@ -74,6 +76,7 @@ fn at_any_time(context: &Context, runs: &Runs) -> Vec<Event> {
     events
 }
 
+/// Returns the events that can occur while the workers are idle.
 pub(super) async fn when_idle(context: &Context, runs: &Runs) -> Vec<Choice> {
     let mut events = Vec::from_iter(deploys::next_step(context, runs));
     if context.chooser.allows_event() && !reduction::skips_events_when_idle(context, runs) {
@@ -134,20 +137,27 @@ pub(super) async fn release(context: &Context, runs: &Runs) -> bool {
     report_failure(context, "a resume", released).unwrap_or(false)
 }
 
+/// Performs an event, and wakes the driver. Records the items that the event has added to its run's inbox, so that the
+/// invariants can check what becomes of them.
 pub(super) async fn perform(context: &Context, event: Event) {
     let runs = context.runs().await;
-    let target = runs.get(usize::from(event.run));
-    let (run, before) = target.map_or((RunId(uuid::Uuid::nil()), 0), |run| (run.id, run.row.inbox_last));
-    report_failure(context, event.name(), Box::pin(dispatch(context, &runs, event)).await);
-    let last = context.inbox_last(run).await;
+    let (run, last_item_before) = match runs.get(usize::from(event.run)) {
+        Some(target) => (target.id, target.row.inbox_last),
+        None => (RunId(uuid::Uuid::nil()), 0),
+    };
+    let result = Box::pin(dispatch(context, &runs, event)).await;
+    report_failure(context, event.name(), result);
+    let last_item = context.inbox_last(run).await;
     if event.kind != Kind::Resend {
-        context.record().accepted.extend((before + 1..=last).map(|item| (run, item, event.name())));
+        let new_items = last_item_before + 1..=last_item;
+        context.record().accepted.extend(new_items.map(|item| (run, item, event.name())));
     }
     context.change();
     context.chooser.wake_driver.notify_one();
 }
 
 async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), ClientError> {
+    // These events concern no single run.
     match event.kind {
         Kind::Restore => return restores::perform(context, event).await,
         Kind::Sweep => return sweeps::perform(context, runs).await,
@@ -188,5 +198,11 @@ async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), Cl
 
 /// Reports an error as a violation. Events get no store faults, so an error means the engine cannot read its own data.
 fn report_failure<T>(context: &Context, action: &str, result: Result<T, ClientError>) -> Option<T> {
-    result.map_err(|error| context.chooser.report_violation(format!("`{action}` fails: {error}"))).ok()
+    match result {
+        Ok(value) => Some(value),
+        Err(error) => {
+            context.chooser.report_violation(format!("`{action}` fails: {error}"));
+            None
+        }
+    }
 }

@@ -65,10 +65,10 @@ pub(crate) async fn arrive(context: &Context, (run, call): Call) -> Arrival {
     record.breaker_attempts.insert(breaker.name, now);
     let downtime = record.downtime_at(now).filter(|downtime| downtime.breaker == breaker.name);
     let loses_reply = downtime.is_some_and(|downtime| downtime.kind == Kind::LostReplies);
-    let rejecting = if loses_reply { None } else { downtime };
-    Arrival {
-        loses_reply,
-        failure: rejecting.map(|_| FailureReport::internal(Class::Transient, "simulated", "the service is down")),
-        is_probe,
-    }
+    let failure = if downtime.is_some() && !loses_reply {
+        Some(FailureReport::internal(Class::Transient, "simulated", "the service is down"))
+    } else {
+        None
+    };
+    Arrival { failure, loses_reply, is_probe }
 }

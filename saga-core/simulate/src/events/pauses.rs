@@ -20,9 +20,10 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<
         events.push(run.event(Kind::Pause));
     }
     let first_of_its_saga = runs.iter().find(|other| other.is_open() && other.row.definition == run.row.definition);
+    let is_first_of_its_saga = first_of_its_saga.is_some_and(|first| first.id == run.id);
     // A paused saga's cron schedule starts no runs, and `scheduled_start::check` would report them as lost.
-    if record.saga_pause.is_none() && !context.is_scheduled && first_of_its_saga.is_some_and(|first| first.id == run.id)
-    {
+    let can_pause_saga = record.saga_pause.is_none() && !context.is_scheduled;
+    if can_pause_saga && is_first_of_its_saga {
         events.push(run.event(Kind::PauseSaga));
     }
     events
@@ -54,9 +55,11 @@ pub(super) async fn perform(context: &Context, run: &RunSnapshot, kind: Kind) ->
             // If the run is already unwinding, the cancel only ends its pause.
             let ends_the_pause = person.cancel(run.id, "simulated").await?.is_accepted() || run.cause.is_some();
             let mut record = context.record();
-            let pauses = record.pauses.iter_mut().filter(|pause| pause.run == run.id);
-            pauses.for_each(|pause| pause.is_cancelled |= ends_the_pause);
+            for pause in record.pauses.iter_mut().filter(|pause| pause.run == run.id) {
+                pause.is_cancelled |= ends_the_pause;
+            }
         }
+        // `PauseSaga`.
         _ => {
             let definition = run.row.definition.clone();
             if person.pause(&definition.saga, definition.version, "simulated").await?.is_accepted() {

@@ -31,9 +31,11 @@ pub(crate) fn note_request(context: &Context, call: Call, key: &str, outcome: Op
     let mut record = context.record();
     let requests = record.provider.entry(call).or_default();
     match outcome {
+        // Only the first success is reported, and no failure after it.
         _ if requests.applied.is_some() => {}
         Some(Outcome::Done(output)) if exists => requests.applied = Some((at, output.clone())),
         Some(Outcome::Done(_)) => {}
+        // The effect exists or may still arrive, so a report of a failure would not be truthful.
         _ if exists || is_in_flight => {}
         _ => requests.failed.push(at),
     }
@@ -62,11 +64,18 @@ pub(super) fn truthful(
     failed: Kind,
 ) -> Vec<Event> {
     let record = context.record();
-    let requests = if record.missing.contains(&(run.id, call)) { None } else { record.provider.get(&(run.id, call)) };
-    let Some(requests) = requests else { return Vec::new() };
-    let failures = (0..requests.failed.len()).rev().take(REPORTED_FAILURES);
-    let failures = failures.map(|index| run.event(failed).at(call).with(index));
-    requests.applied.iter().map(|_| run.event(applied).at(call)).chain(failures).collect()
+    if record.missing.contains(&(run.id, call)) {
+        return Vec::new();
+    }
+    let Some(requests) = record.provider.get(&(run.id, call)) else { return Vec::new() };
+    let mut reports = Vec::new();
+    if requests.applied.is_some() {
+        reports.push(run.event(applied).at(call));
+    }
+    for index in (0..requests.failed.len()).rev().take(REPORTED_FAILURES) {
+        reports.push(run.event(failed).at(call).with(index));
+    }
+    reports
 }
 
 /// Whether the journal has confirmed the effect, the effect exists, and the run's family still relies on it.
@@ -96,12 +105,16 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<
 pub(super) fn discrepancies(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<Event> {
     let mut events = Vec::new();
     for (call, step) in calls(context, run).filter(|(call, step)| can_go_missing(context, runs, run, *call, step)) {
-        let other = step.output().and_then(altered_output).map(|_| Kind::ReportOtherOutput);
+        let can_alter_output = step.output().and_then(altered_output).is_some();
         // A second dispute counts as a duplicate of the first, so only a report can reveal a second loss.
         let was_lost = context.record().provider.get(&(run.id, call)).is_some_and(|requests| requests.losses > 0);
-        let dispute = if was_lost { None } else { Some(Kind::Dispute) };
-        let kinds = dispute.into_iter().chain([Kind::DisputeAndReport]).chain(other);
-        events.extend(kinds.map(|kind| run.event(kind).at(call)));
+        if !was_lost {
+            events.push(run.event(Kind::Dispute).at(call));
+        }
+        events.push(run.event(Kind::DisputeAndReport).at(call));
+        if can_alter_output {
+            events.push(run.event(Kind::ReportOtherOutput).at(call));
+        }
     }
     for (call, _) in calls(context, run).filter(|(_, step)| step.undone.is_some() && step.undo.started > 0) {
         let can_fail = |requests: &Requests| requests.applied.is_some() && !requests.has_failed_undo;
@@ -117,12 +130,17 @@ pub(super) fn discrepancies(context: &Context, runs: &Runs, run: &RunSnapshot) -
 fn altered_output(output: &Payload) -> Option<Payload> {
     fn change(value: &mut Value) -> bool {
         match value {
-            Value::Number(number) => number.as_u64().map(|whole| *number = (whole ^ 1).into()).is_some(),
+            Value::Number(number) => {
+                let Some(whole) = number.as_u64() else { return false };
+                *number = (whole ^ 1).into();
+                true
+            }
             Value::String(text) => {
                 // Change only digits, because other text may be the name of a variant.
-                let digit = text.rfind(|character: char| character.is_ascii_digit());
-                let other = |at: usize| if &text[at..=at] == "1" { "2" } else { "1" };
-                digit.map(|at| (at, other(at))).map(|(at, other)| text.replace_range(at..=at, other)).is_some()
+                let Some(at) = text.rfind(|character: char| character.is_ascii_digit()) else { return false };
+                let other_digit = if &text[at..=at] == "1" { "2" } else { "1" };
+                text.replace_range(at..=at, other_digit);
+                true
             }
             Value::Array(values) => values.iter_mut().any(change),
             Value::Object(fields) => fields.values_mut().any(change),
@@ -133,6 +151,7 @@ fn altered_output(output: &Payload) -> Option<Payload> {
     if change(&mut value) { Payload::written(&value).ok() } else { None }
 }
 
+/// Sends the report or opens the dispute that `event` stands for.
 pub(super) async fn perform(context: &Context, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
     let call = (run.id, event.call());
     let confirmed = run.step(call.1).and_then(StepState::output);
@@ -234,7 +253,8 @@ async fn report_and_check(
     let reported = report(context, run, call, output, Some(at)).await?;
     let is_dropped = context.inbox_last(run.id).await == run.row.inbox_last;
     context.record().provider.entry((run.id, call)).or_default().has_settled |= !is_dropped;
-    if is_new && !is_ambiguous && is_dropped && matches!(reported, Reported::Settles { .. }) {
+    let must_reach_inbox = is_new && !is_ambiguous && matches!(reported, Reported::Settles { .. });
+    if must_reach_inbox && is_dropped {
         let step = run.step(call).map_or("", |step| &step.step);
         let violation = format!("a new report about `{step}` ({call}) was accepted, and dropped as a duplicate");
         context.chooser.report_violation(violation);

@@ -37,6 +37,21 @@ use std::time::Duration;
 /// after the restore and the start of the recovery have distinct timestamps.
 const TICK: Duration = Duration::from_millis(1);
 
+/// Whether the recovery may start late or with an unaware worker.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Postponement {
+    Allowed,
+    Forbidden,
+}
+
+/// What the operator states when starting a recovery.
+struct Statements {
+    /// No signal or cancel is missing, so the recovery is finished at once.
+    is_finished: bool,
+    /// No other call can have taken one of the explored saga's `once` claims in the lost period.
+    trusts_claims: bool,
+}
+
 /// Returns a restore of each backup, unless the execution has had all its restores.
 pub(crate) fn options(context: &Context) -> Vec<Choice> {
     let Some(backups) = context.backups() else { return Vec::new() };
@@ -58,7 +73,8 @@ pub(super) async fn perform(context: &Context, event: Event) -> Result<(), Clien
     reset_record(context);
     add_transactional_effects(context, &context.runs().await);
     let may_be_late = context.restores() == 1 && !context.is_scheduled;
-    start_recovery(context, loss, since, may_be_late).await
+    let postponement = if may_be_late { Postponement::Allowed } else { Postponement::Forbidden };
+    start_recovery(context, loss, since, postponement).await
 }
 
 /// Adds the steps of all runs to `loss`, because the restore may erase any of them.
@@ -123,36 +139,51 @@ fn add_transactional_effects(context: &Context, restored: &Runs) {
 }
 
 /// Chooses how the operator starts the recovery, and stores it. If it starts late or with an unaware worker,
-/// [`start_late`] stores it instead, by calling this function again without `may_be_late`. `since` is the time of the
-/// restored backup.
+/// [`start_late`] stores it instead, by calling this function again with [`Postponement::Forbidden`]. `since` is the
+/// time of the restored backup.
 async fn start_recovery(
     context: &Context,
     mut loss: Loss,
     since: Timestamp,
-    may_be_late: bool,
+    postponement: Postponement,
 ) -> Result<(), ClientError> {
-    let options = recovery_options(context, &loss, may_be_late);
+    let options = recovery_options(context, &loss, postponement);
     let choice = context.choose(None, "the store is restored".to_owned(), options).await;
     let is_chosen = |kind: Kind| choice == Some(Choice::Event(kind.event()));
-    loss.is_finished = is_chosen(Kind::FinishRecovery);
+    let is_postponed = is_chosen(Kind::LateRecovery) || is_chosen(Kind::UnawareWorker);
+    let statements =
+        Statements { is_finished: is_chosen(Kind::FinishRecovery), trusts_claims: is_chosen(Kind::TrustClaims) };
+    loss.is_finished = statements.is_finished;
     loss.has_unaware_worker |= is_chosen(Kind::UnawareWorker);
+
     let mut until = context.now();
     if let Some(mut backups) = context.backups() {
         // If an unaware worker has run, the recovery counts as started before that worker's first commit.
         until = backups.unread.take().unwrap_or(until);
         backups.loss = Some(loss);
-        if is_chosen(Kind::LateRecovery) || is_chosen(Kind::UnawareWorker) {
+        if is_postponed {
             // Store no recovery yet, so that the next workers run without one.
             backups.unnoticed = Some(since);
             context.clock.skip(TICK);
             return Ok(());
         }
     }
+    store_recovery(context, since, until, statements).await
+}
+
+/// Stores a recovery whose lost period lasts from `since` to `until`.
+async fn store_recovery(
+    context: &Context,
+    since: Timestamp,
+    until: Timestamp,
+    statements: Statements,
+) -> Result<(), ClientError> {
     let Some(registers) = context.store.registers() else { return Ok(()) };
-    let mut started = Recovery::new(recovery::read(registers).await?.as_ref(), since, until, "operator", "simulated");
-    started.finished = if is_chosen(Kind::FinishRecovery) { Some(context.now()) } else { None };
+    let previous = recovery::read(registers).await?;
+    let mut started = Recovery::new(previous.as_ref(), since, until, "operator", "simulated");
+    started.finished = if statements.is_finished { Some(context.now()) } else { None };
     if let Some(explored) = context.runs().await.first()
-        && is_chosen(Kind::TrustClaims)
+        && statements.trusts_claims
     {
         started.trusted_sagas.insert(explored.saga.clone());
     }
@@ -163,7 +194,7 @@ async fn start_recovery(
 }
 
 /// Returns the ways to start a recovery. The operator makes only truthful statements.
-fn recovery_options(context: &Context, loss: &Loss, may_be_late: bool) -> Vec<Choice> {
+fn recovery_options(context: &Context, loss: &Loss, postponement: Postponement) -> Vec<Choice> {
     let mut options = vec![Choice::Go];
     // An operator who finishes the recovery states that no signal or cancel is missing.
     if !loss.has_messages {
@@ -173,7 +204,7 @@ fn recovery_options(context: &Context, loss: &Loss, may_be_late: bool) -> Vec<Ch
     if context.sagas.has_once() && is_single_sequential_run(context) {
         options.push(Choice::Event(Kind::TrustClaims.event()));
     }
-    if may_be_late {
+    if postponement == Postponement::Allowed {
         options.push(Choice::Event(Kind::LateRecovery.event()));
         options.push(Choice::Event(Kind::UnawareWorker.event()));
     }
@@ -234,7 +265,7 @@ pub(crate) async fn start_late(context: &Context) -> bool {
 /// Starts the recovery after workers have advanced runs without it. Records which runs it lists, and wakes changed
 /// runs.
 async fn recover_advanced_runs(context: &Context, since: Timestamp) -> Result<(), ClientError> {
-    start_recovery(context, context.loss().unwrap_or_default(), since, false).await?;
+    start_recovery(context, context.loss().unwrap_or_default(), since, Postponement::Forbidden).await?;
     let unguarded = context.person().unguarded_runs().await?;
     if let Some(mut backups) = context.backups()
         && let Some(loss) = &mut backups.loss

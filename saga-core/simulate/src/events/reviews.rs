@@ -25,9 +25,15 @@ pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> O
             // No truthful decision is possible while a request is in flight.
             let is_in_flight =
                 review.call.is_some_and(|call| context.world.is_in_flight(&context.world_key(run, call)));
-            (review.run == run.id && review.reason != Reason::AnswerWanted && review.review != QUARANTINE_REVIEW)
-                && (review.requested.is_none() && !is_in_flight)
-                && !context.record().handled.contains(&(run.id, Topic::Review(review.review)))
+            // The `messages` module answers the reviews that ask for a signal.
+            let takes_a_decision = review.reason != Reason::AnswerWanted && review.review != QUARANTINE_REVIEW;
+            if review.run != run.id || !takes_a_decision {
+                return false;
+            }
+            if review.requested.is_some() || is_in_flight {
+                return false;
+            }
+            !context.record().handled.contains(&(run.id, Topic::Review(review.review)))
         };
         Some((run, reviews.iter().filter(is_ready).min_by_key(|review| review.review)?))
     })?;
@@ -50,12 +56,15 @@ pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> O
     if Code::of(&review.last) == Some(Code::AmountDiffers) {
         // Move `Nothing` to the end, so that the first decision becomes the default.
         options.rotate_left(1);
-        options.truncate(if context.chooser.is_searching() { 1 } else { options.len() });
+        if context.chooser.is_searching() {
+            options.truncate(1);
+        }
     }
     let about = review.step.as_ref().map(|step| format!(" of {step}")).unwrap_or_default();
     Some((run.id, format!("a review is open: {}{about}", review.reason.name()), options))
 }
 
+/// Returns the decision that an event of this `kind` stands for, or `None` if it is not possible in this review.
 fn decision(context: &Context, runs: &Runs, run: &RunSnapshot, review: &ReviewRow, kind: Kind) -> Option<Decision> {
     let holder = violations::holder(run).map(|(holder, _)| holder);
     let decision = match kind {
