@@ -50,7 +50,10 @@ fn hides_status(sent: &Sent) -> bool {
 /// Returns the failed requests that were neither repeated successfully nor followed by a successful lookup.
 fn unresolved(sent: &[Sent]) -> impl Iterator<Item = &Sent> {
     let is_unresolved = |(index, failed): &(usize, &Sent)| {
-        let resolves = |later: &Sent| !later.has_failed() && (!later.has_effect || later.request == failed.request);
+        let resolves = |later: &Sent| {
+            let is_lookup_or_repeat = !later.has_effect || later.request == failed.request;
+            !later.has_failed() && is_lookup_or_repeat
+        };
         // The status of a garbled response is intact, and it is all that a step without an output needs.
         let shows_success = failed.choice == Choice::Garbled && failed.has_effect;
         failed.has_failed() && !shows_success && !sent[index + 1..].iter().any(resolves)

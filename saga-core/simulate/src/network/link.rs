@@ -38,8 +38,10 @@ impl Sent {
 
     /// Whether the step has seen proof that the request was not processed.
     pub(crate) fn was_turned_away(&self) -> bool {
-        matches!(self.choice, Choice::Unreachable | Choice::Throttled | Choice::ProxyNotFound)
-            || (self.was_rejected && !self.has_failed())
+        let is_stopped_on_the_way =
+            matches!(self.choice, Choice::Unreachable | Choice::Throttled | Choice::ProxyNotFound);
+        let has_seen_rejection = self.was_rejected && !self.has_failed();
+        is_stopped_on_the_way || has_seen_rejection
     }
 }
 

@@ -75,7 +75,7 @@ impl HttpAttempt {
         // A step that puts `SystemTime::now()` in its request sends another body with each retry in production, but
         // simulated attempts fall within one real second. So if an earlier write seems to contain a time, wait for the
         // next real second before the retry. That is slow, so it stops once a retry has passed the comparison after
-        // such a wait: `carry` then adds the step to `timeless`. Until then, the step is "unproven".
+        // such a wait: `check_and_note_write` then adds the step to `timeless`. Until then, the step is "unproven".
         let is_unproven = link.cx.attempt > 1 && !traffic.timeless().contains(&(link.contract.function(), link.phase));
         let has_ticked = is_unproven
             && link.phase != Phase::Check
@@ -144,40 +144,24 @@ impl HttpAttempt {
         let link = &self.link;
         let has_effect = outgoing.has_effect;
         let exchange = Exchange { outgoing, attempt: link.cx.attempt, response: None };
-        let uri = exchange.request().uri();
-        let Some(service) = self.traffic.service(uri) else {
-            let origin =
-                format!("{}://{}", uri.scheme_str().unwrap_or(""), uri.authority().map_or("", |at| at.as_str()));
-            self.report(Some(format!(
-                "{} sends {} to {origin}, which has no mock: add `.mock(\"{origin}\", |_| router())` with the feature \
-                 `http`. A simulation does no real I/O",
-                link.subject(),
-                exchange.describe()
-            )));
+        let Some(service) = self.traffic.service(exchange.request().uri()) else {
+            self.report_missing_mock(&exchange);
             return Err(TransportError::NotSent("the service has no mock".to_owned()));
         };
         if has_effect {
-            let mistake = self.compare_write(&exchange);
-            self.traffic.with_history(&link.cx.key, |history| history.sent.push(exchange.clone()));
-            if self.has_ticked && mistake.is_none() {
-                self.traffic.timeless().insert((link.contract.function(), link.phase));
-            }
-            self.report(mistake);
-            if effects::is_unconfirmed_delete(link, &self.traffic, &exchange)
-                && let Some(before) = self.sighting().await
-            {
-                let _ = self.before_delete.set((exchange.describe(), before));
-            }
+            self.check_and_note_write(&exchange).await;
         }
-        // Choose a fault. `extra` has the faults that are specific to HTTP.
-        let mut extra = vec![Choice::Garbled, Choice::ProxyNotFound, Choice::BadGateway];
+
+        let mut http_faults = vec![Choice::Garbled, Choice::ProxyNotFound, Choice::BadGateway];
         if has_effect {
-            extra.push(Choice::GatewayTimeout);
+            http_faults.push(Choice::GatewayTimeout);
         }
-        let (index, choice) = link.choose(exchange.describe(), has_effect, &extra).await;
+        let (index, choice) = link.choose(exchange.describe(), has_effect, &http_faults).await;
         let is_lost =
             matches!(choice, Choice::Unreachable | Choice::Throttled | Choice::RequestLost | Choice::ProxyNotFound);
-        if is_lost || matches!(choice, Choice::Late | Choice::InProgress) {
+        let is_delayed = matches!(choice, Choice::Late | Choice::InProgress);
+        if is_lost || is_delayed {
+            // The attempt gets no response from the mock. Any other request is recorded by `deliver`.
             self.exchanges().push(exchange.clone());
         }
         // These faults keep the request from reaching the mock, for now or for good.
@@ -203,8 +187,49 @@ impl HttpAttempt {
             }
             _ => self.deliver(&service, exchange.clone()).await?,
         };
-        // The mock has answered. The remaining faults lose or damage its response, or deliver the request twice.
+
         link.sent()[index].was_rejected = response.status().is_client_error();
+        if choice == Choice::Duplicated {
+            // Nobody waits for the response to the copy.
+            let _ = self.deliver(&service, exchange).await;
+            return Ok(response);
+        }
+        self.apply_response_fault(index, choice, response)
+    }
+
+    fn report_missing_mock(&self, exchange: &Exchange) {
+        let uri = exchange.request().uri();
+        let scheme = uri.scheme_str().unwrap_or("");
+        let authority = uri.authority().map_or("", |authority| authority.as_str());
+        let origin = format!("{scheme}://{authority}");
+        self.report(Some(format!(
+            "{} sends {} to {origin}, which has no mock: add `.mock(\"{origin}\", |_| router())` with the feature \
+             `http`. A simulation does no real I/O",
+            self.link.subject(),
+            exchange.describe()
+        )));
+    }
+
+    /// Compares a write with the earlier ones of its call, and adds it to their history.
+    async fn check_and_note_write(&self, write: &Exchange) {
+        let link = &self.link;
+        let mistake = self.compare_write(write);
+        self.traffic.with_history(&link.cx.key, |history| history.sent.push(write.clone()));
+        // The real clock has moved on and the retry still passes, so later retries of this step need not wait for it.
+        if self.has_ticked && mistake.is_none() {
+            self.traffic.timeless().insert((link.contract.function(), link.phase));
+        }
+        self.report(mistake);
+        // Remember what the check sees before an undo's `DELETE`, so that `check_deletion` can compare it afterwards.
+        if effects::is_unconfirmed_delete(link, &self.traffic, write)
+            && let Some(before) = self.sighting().await
+        {
+            let _ = self.before_delete.set((write.describe(), before));
+        }
+    }
+
+    /// Loses or damages the mock's response, if `choice` says so. `index` is the request's position in [`Link::sent`].
+    fn apply_response_fault(&self, index: usize, choice: Choice, response: http::Response<Bytes>) -> Reply {
         match choice {
             Choice::ReplyLost => Err(TransportError::Interrupted("connection reset by peer".to_owned())),
             Choice::ServerError => Ok(error_response(StatusCode::INTERNAL_SERVER_ERROR)),
@@ -215,18 +240,14 @@ impl HttpAttempt {
             }
             Choice::Garbled => {
                 // A client cannot notice the damage to any other response, so leave it intact.
-                link.sent()[index].choice = Choice::Go;
-                Ok(response)
-            }
-            Choice::Duplicated => {
-                // Nobody waits for the response to the copy.
-                let _ = self.deliver(&service, exchange).await;
+                self.link.sent()[index].choice = Choice::Go;
                 Ok(response)
             }
             _ => Ok(response),
         }
     }
 
+    /// Sends a request to the mock, and records the exchange.
     async fn deliver(&self, service: &Transport, exchange: Exchange) -> Reply {
         self.has_unrecorded_write.fetch_or(exchange.outgoing.has_effect, Ordering::Relaxed);
         let writer = self.link.context.world.delivery(self.link.writer());
@@ -328,11 +349,13 @@ impl HttpAttempt {
 
     /// Tells a router's own 404 or 405 from that of a handler. A router answers 405 if only the method is unknown.
     async fn lacks_route(&self, exchange: &Exchange) -> bool {
-        let service =
-            if exchange.response_body().is_empty() { self.traffic.service(exchange.request().uri()) } else { None };
-        match (service, exchange.status()) {
-            (Some(_), Some(StatusCode::METHOD_NOT_ALLOWED)) => true,
-            (Some(service), Some(StatusCode::NOT_FOUND)) => {
+        if !exchange.response_body().is_empty() {
+            return false;
+        }
+        let Some(service) = self.traffic.service(exchange.request().uri()) else { return false };
+        match exchange.status() {
+            Some(StatusCode::METHOD_NOT_ALLOWED) => true,
+            Some(StatusCode::NOT_FOUND) => {
                 let mut probe = exchange.request().clone();
                 *probe.method_mut() = Method::OPTIONS;
                 service.send(probe).await.is_ok_and(|response| response.status() == StatusCode::NOT_FOUND)

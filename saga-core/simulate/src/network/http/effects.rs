@@ -2,7 +2,7 @@
 //!
 //! A step's effect exists once the mock has given a response that the step reads as a success. A second such response
 //! is the same effect if it describes the same thing. An undo removes the effect once the mock has accepted its
-//! request.
+//! request. The *world* is the simulator's ledger of effects.
 
 use super::exchange::{Exchange, excerpt, json, message, spellings};
 use super::identity::{Evidence, is_another};
@@ -188,7 +188,8 @@ async fn wrong_key(link: &Link, traffic: &Traffic, sent: &[Exchange]) -> Option<
             mistake = Some(UNSENT_KEY);
         }
     }
-    mistake?;
+    let mistake = mistake?;
+    // The undo may still find the effect if it also sends the run's ID, or a value from the journal or from a lookup.
     let payloads = |run: &Run| -> Vec<Value> {
         let payloads = run.steps().flat_map(|(_, step)| [Some(&step.inputs), step.output()]).flatten();
         payloads.filter_map(|payload| json(payload.bytes())).collect()
@@ -196,7 +197,7 @@ async fn wrong_key(link: &Link, traffic: &Traffic, sent: &[Exchange]) -> Option<
     let known = link.context.with_run(cx.run, payloads).await.ok()?;
     let has_other_id =
         content.contains(&cx.run.to_string()) || known.iter().chain(&found).any(|value| occurs_in(value, &content));
-    if has_other_id { None } else { mistake }
+    if has_other_id { None } else { Some(mistake) }
 }
 
 /// Whether an undo is about to delete something that neither a key nor the step's output identifies, and a check can

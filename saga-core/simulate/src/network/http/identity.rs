@@ -50,7 +50,10 @@ pub(super) fn is_another(first: &Exchange, second: &Exchange, evidence: Evidence
     let is_sole_id = are_creations && first.len() == 1 && first.values().all(has_digit);
     let is_identifier = |path: &str| is_sole_id || IDENTIFIERS.iter().any(|ending| path.ends_with(ending));
     let mut changed = first.iter().filter(|(path, value)| second.get(*path).is_some_and(|other| other != *value));
-    changed.any(|(path, _)| evidence.outputs_differ || (evidence.is_replayed && is_identifier(path)))
+    if evidence.outputs_differ {
+        return changed.next().is_some();
+    }
+    evidence.is_replayed && changed.any(|(path, _)| is_identifier(path))
 }
 
 /// Returns the `id` of the object that a response describes.

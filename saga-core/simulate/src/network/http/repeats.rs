@@ -23,7 +23,8 @@ pub(super) fn check_shared_key(
     let earlier = comparable(link, history, new).find(|earlier| {
         // A step that needs no key may try something else after a rejection, such as an update after a failed insert.
         let is_fallback = is_naturally_idempotent(link) && was_rejected(earlier);
-        earlier.attempt == new.attempt && shares_key(earlier, new) && !is_same(earlier, new) && !is_fallback
+        let is_other_write_of_attempt = earlier.attempt == new.attempt && !is_same(earlier, new);
+        is_other_write_of_attempt && shares_key(earlier, new) && !is_fallback
     })?;
     let fix = match link.phase {
         Phase::Undo => "Give each request its own key with `Request::item(..)`",
@@ -40,12 +41,12 @@ pub(super) fn check_shared_key(
 
 /// Compares a write with its counterpart in another attempt.
 pub(super) fn check_retry(link: &Link, history: &[Exchange], new: &Exchange) -> Option<String> {
-    let (own, mut others): (Vec<_>, Vec<_>) =
+    let (of_this_attempt, mut others): (Vec<_>, Vec<_>) =
         comparable(link, history, new).partition(|write| write.attempt == new.attempt);
     if others.iter().any(|other| is_same(other, new)) {
         return None;
     }
-    others.retain(|other| !own.iter().any(|write| is_same(write, other)));
+    others.retain(|other| !of_this_attempt.iter().any(|write| is_same(write, other)));
     // The counterpart is the closest match: prefer the same target, and then the same body (`false` sorts first).
     let other = *others.iter().min_by_key(|other| (!other.has_same_target(new), !other.has_same_body(new)))?;
     // A late request arrives after its retry.
@@ -58,8 +59,8 @@ pub(super) fn check_retry(link: &Link, history: &[Exchange], new: &Exchange) -> 
         let shape =
             |write: &Exchange| (write.request().method().clone(), write.request().uri().path().split('/').count());
         let is_same_operation = is_forward && shape(earlier) == shape(new);
-        let is_repeat = is_same_operation || (shares_key(earlier, new) && !is_naturally_idempotent(link));
-        if !is_repeat {
+        let reuses_needed_key = shares_key(earlier, new) && !is_naturally_idempotent(link);
+        if !is_same_operation && !reuses_needed_key {
             return None;
         }
         return Some(format!(
@@ -129,9 +130,9 @@ pub(super) fn check_key(link: &Link, sent: &[Exchange], claims_effect: bool) -> 
         return None;
     }
     // The attempt may have failed at a request for a token, before the request that matters.
-    let is_last = || sent.last().is_some_and(|last| is_same(last, request));
-    let matters = request.outgoing.has_effect || (claims_effect && is_last());
-    if !matters {
+    let may_be_unmarked_write = || claims_effect && sent.last().is_some_and(|last| is_same(last, request));
+    let needs_key = request.outgoing.has_effect || may_be_unmarked_write();
+    if !needs_key {
         return None;
     }
     Some(format!(
