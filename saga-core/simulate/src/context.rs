@@ -224,7 +224,7 @@ impl Context {
             let is_explored = row.key.starts_with(KEY);
             rows.push(((!is_explored, row.created, turn), row));
         }
-        rows.sort_by(|(left, one), (right, other)| (left, &one.key).cmp(&(right, &other.key)));
+        rows.sort_by(|(left_rank, left), (right_rank, right)| (left_rank, &left.key).cmp(&(right_rank, &right.key)));
         rows.into_iter().map(|(_, row)| row).collect()
     }
 
@@ -348,11 +348,13 @@ impl Context {
 
     /// Returns the indices of the messages whose name `waits_for` accepts, and that may still arrive.
     pub(crate) fn messages_for(&self, waits_for: impl Fn(&str) -> bool) -> Vec<usize> {
-        let messages = self.messages.iter().enumerate();
-        let left = |(number, message): &(usize, &Message)| {
-            waits_for(message.name) && message.times.is_none_or(|times| self.chooser.arrivals(*number) < times)
-        };
-        messages.filter(left).map(|(number, _)| number).collect()
+        let mut numbers = Vec::new();
+        for (number, message) in self.messages.iter().enumerate() {
+            if waits_for(message.name) && message.times.is_none_or(|times| self.chooser.arrivals(number) < times) {
+                numbers.push(number);
+            }
+        }
+        numbers
     }
 
     /// Builds the inbox item for a choice that is a cancel or a signal.

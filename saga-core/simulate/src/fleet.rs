@@ -15,7 +15,7 @@ use super::store::SimulatedStore;
 use super::world::KEY;
 use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::runtime::registry::describe;
-use saga_engine::{BuildError, CreateResult, Engine, EngineBuilder, Settings};
+use saga_engine::{BuildError, CreateResult, Engine, Settings};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinHandle;
@@ -137,15 +137,19 @@ impl<'a> Fleet<'a> {
         };
         let builder =
             (context.sagas.build_worker)(worker, generation, store, &context.world, &injector).settings(settings);
-        let builder = context.encoding.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
+        let builder = match context.encoding.blobs() {
+            Some(blobs) => builder.blobs(blobs.clone()),
+            None => builder,
+        };
         let builder = builder.with_retries(self.setup.retries);
         let builder = builder.deriving_ids(context.backups.is_some());
         let builder = builder.with_id_prefix(context.real_env.as_ref().map_or(0, |env| env.id_prefix));
         let engine =
             builder.simulating_events(context.has_events).with_plain_store(context.store.clone()).start().await;
-        // Where new code has started the run, the first old worker stands for one that was up before the deploy.
-        let is_late =
-            generation == Generation::Old && !self.workers.is_empty() && self.workers_of(generation).next().is_none();
+        // If new code has started the run, the first old worker starts late. It stands for one that was up before the
+        // deploy.
+        let is_first_old_worker = generation == Generation::Old && self.workers_of(generation).next().is_none();
+        let is_late = is_first_old_worker && !self.workers.is_empty();
         if is_late && engine.is_err() {
             // It refuses the open runs' definitions, so it would not have claimed them. `start-old` finds other errors.
             context.record().rollout = Rollout::Deployed;

@@ -37,8 +37,14 @@ pub(crate) struct Pace {
 
 impl Pace {
     pub(crate) fn new(now: Timestamp) -> Pace {
-        let (released, polled) = Default::default();
-        Pace { changes: 0, changed: now, claimed: now, released, polled, rates: Vec::new() }
+        Pace {
+            changes: 0,
+            changed: now,
+            claimed: now,
+            released: HashMap::new(),
+            polled: HashMap::new(),
+            rates: Vec::new(),
+        }
     }
 
     pub(crate) fn change(&mut self, now: Timestamp) {
@@ -86,7 +92,9 @@ impl Pace {
 
     /// Returns the time since the last change, or since the last expiry of a rate if that is later.
     fn quiet_for(&self, now: Timestamp) -> Duration {
-        now.since(self.rates.iter().copied().filter(|at| *at <= now).fold(self.changed, Timestamp::max))
+        let past_expiries = self.rates.iter().copied().filter(|at| *at <= now);
+        let last_change = past_expiries.fold(self.changed, Timestamp::max);
+        now.since(last_change)
     }
 
     /// Returns the time since the last change or claim.
@@ -102,9 +110,9 @@ impl Pace {
             return Some(due);
         }
         let quiet = self.quiet_for(polled);
-        let later = if quiet < HORIZON { Some(polled.plus(quiet * POLL_BACKOFF)) } else { None };
-        let events = timers.chain(self.rates.iter().copied()).filter(|at| *at > polled);
-        let next = events.map(|at| at.minus(LEAD)).chain(later).min();
+        let next_poll = if quiet < HORIZON { Some(polled.plus(quiet * POLL_BACKOFF)) } else { None };
+        let expiries = timers.chain(self.rates.iter().copied()).filter(|at| *at > polled);
+        let next = expiries.map(|at| at.minus(LEAD)).chain(next_poll).min();
         next.map(|next| next.max(due))
     }
 

@@ -1,4 +1,5 @@
-//! Runs one attempt of the user's own code, and compares its outcome with the world.
+//! Runs one attempt of the user's own code, and compares its outcome with the *world*, the simulator's
+//! ledger of effects.
 
 use super::context::Context;
 use super::network::http::attempt::HttpAttempt;
@@ -90,7 +91,8 @@ impl RealAttempt<'_> {
             world.add_user(contract.function());
         }
         // A fault can make the network or the step repeat a request.
-        if phase == Phase::Forward && requests > 1 && !link.is_disturbed() && !link.cx.reporter.has_checkpoints {
+        let has_several_requests = phase == Phase::Forward && requests > 1;
+        if has_several_requests && !link.is_disturbed() && !link.cx.reporter.has_checkpoints {
             self.report(Some(format!(
                 "{} sends {requests} requests in one attempt. If a later request fails, the effects of the earlier \
                  ones remain. The remote service may also drop requests that share a key. Make each request a \
@@ -118,7 +120,9 @@ impl RealAttempt<'_> {
     }
 
     fn report(&self, mistake: Option<String>) {
-        mistake.into_iter().for_each(|mistake| self.context.report_bug(&**self.step, mistake));
+        if let Some(mistake) = mistake {
+            self.context.report_bug(&**self.step, mistake);
+        }
     }
 
     /// Compares an outcome with the world. `existed` is whether the effect existed before the attempt.

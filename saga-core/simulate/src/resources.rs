@@ -59,10 +59,12 @@ struct Write {
 }
 
 impl Write {
+    /// Whether the write is part of its call's effect.
     fn counts(&self) -> bool {
         matches!(self.state, State::Live | State::Superseded)
     }
 
+    /// Whether the record that the write has created or changed still exists.
     fn is_stored(&self) -> bool {
         self.state == State::Live && self.kind != Kind::Deleted
     }
@@ -92,7 +94,8 @@ impl Resources {
 
     /// Returns whether a write belongs to another request than the previous one.
     pub(crate) fn starts_request(&mut self, by: &Writer) -> bool {
-        std::mem::replace(&mut self.last_counted, by.delivery) != by.delivery || by.delivery.is_none()
+        let previous = std::mem::replace(&mut self.last_counted, by.delivery);
+        by.delivery.is_none() || by.delivery != previous
     }
 
     fn of<'a>(&'a self, call: &'a str) -> impl Iterator<Item = &'a Write> {
@@ -106,7 +109,8 @@ impl Resources {
     /// Notes a write, unless the service deduplicates it.
     fn push(&mut self, by: &Writer, call: &str, id: &str, kind: Kind, state: State) {
         let is_same = |write: &Write| {
-            (&*write.id, write.state, write.kind == Kind::Deleted) == (id, state, kind == Kind::Deleted)
+            let is_same_operation = (write.kind == Kind::Deleted) == (kind == Kind::Deleted);
+            write.id == id && write.state == state && is_same_operation
         };
         let is_repeated = self.of(call).any(is_same);
         if !is_repeated || kind == Kind::Added {
@@ -156,6 +160,8 @@ impl Resources {
         existed
     }
 
+    /// Deletes a record for `call`. Its own writes to the record become undone, and those of other calls get the state
+    /// `others`.
     fn delete(&mut self, call: &str, id: &str, others: State) {
         self.set(State::Undone, |write| write.id == id && write.is_stored() && write.call == call);
         self.set(others, |write| write.id == id && write.is_stored());
@@ -166,6 +172,7 @@ impl Resources {
     pub(crate) fn times(&self, id: &str) -> u32 {
         let stored = || self.writes.iter().filter(|write| write.id == id && write.is_stored());
         let created: u32 = stored().map(|write| u32::from(write.kind != Kind::Changed)).sum();
+        // A record exists even if only a change of it is live.
         created.max(u32::from(stored().next().is_some()))
     }
 

@@ -1,7 +1,7 @@
 //! A snapshot of all runs of an execution, and their relationships.
 
 use super::choice::event::{Event, Kind};
-use saga_model::journal::{CallState, Phase, Run, RunPhase, StepState, ValueKind, WaitKind};
+use saga_model::journal::{CallState, Phase, Run, RunPhase, ValueKind, WaitKind};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::RunRow;
 use saga_store::rules::original_key;
@@ -90,14 +90,7 @@ impl Runs {
         let mut calls = std::iter::successors(Some((id, call)), |(id, _)| {
             self.by_id(*id)?.parent.map(|parent| (parent.run, parent.call))
         });
-        calls.all(|(id, call)| {
-            self.by_id(id).is_some_and(|run| {
-                let is_kept = |step: &StepState| {
-                    step.undone.is_none() && step.undo.started == 0 && !step.child.is_some_and(|child| child.recalled)
-                };
-                run.cause.is_none() && !run.has_lost(call) && run.step(call).is_some_and(is_kept)
-            })
-        })
+        calls.all(|(id, call)| self.by_id(id).is_some_and(|run| keeps_call(run, call)))
     }
 
     /// Returns the chosen calls of a run, and recursively all calls of the children that they started.
@@ -116,6 +109,17 @@ impl Runs {
         }
         calls
     }
+}
+
+/// Whether the run has not begun to take back this call, by an unwind, a lost branch, an undo or a recall of its child.
+fn keeps_call(run: &Run, call: CallNumber) -> bool {
+    if run.cause.is_some() || run.has_lost(call) {
+        return false;
+    }
+    let Some(step) = run.step(call) else { return false };
+    let has_undo_begun = step.undone.is_some() || step.undo.started > 0;
+    let is_recalled = step.child.is_some_and(|child| child.recalled);
+    !has_undo_begun && !is_recalled
 }
 
 pub(crate) fn effect_key(run: &Run, call: CallNumber) -> String {

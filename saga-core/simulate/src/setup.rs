@@ -94,11 +94,11 @@ impl Setup {
             definitions_of(explored)
                 .into_values()
                 .flat_map(Definition::steps)
-                .any(|own| own.function() == step.function())
+                .any(|known| known.function() == step.function())
         };
         let mut named = self.declared.iter().rev().filter(|(other, _)| other.name == step.name);
-        let own = named.clone().find(|(other, _)| other.function() == step.function());
-        let found = own.or_else(|| named.find(|(other, _)| !(is_explored(step) && is_explored(other))));
+        let exact = named.clone().find(|(other, _)| other.function() == step.function());
+        let found = exact.or_else(|| named.find(|(other, _)| !(is_explored(step) && is_explored(other))));
         found.map(|(_, output)| output.clone())
     }
 }

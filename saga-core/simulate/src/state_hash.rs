@@ -77,8 +77,9 @@ impl Context {
             let claims = registers.registers_from(once::REGISTER_PREFIX, LONGEST_BATCH).await.unwrap_or_default();
             state.claim_registers(&claims);
         }
-        // An import that skips a row when it resumes ends with the same journal and effects as any other. Only the
-        // test's checks see the rows, so such an execution must not be pruned before its end.
+        // A step that resumes from a checkpoint may have a bug, such as an import that skips a row. It still ends with
+        // the same journal and effects as a correct one, and only the test's checks see the rows. Hashing the position
+        // of the fault keeps such an execution from being pruned before its end.
         let partial_attempt = self.chooser.position_of(Choice::DieAfterCheckpoint);
         state.add(partial_attempt);
         // Until another worker has claimed the run, only its register shows how far a dead worker's attempt had come.
@@ -204,13 +205,17 @@ impl StateHasher<'_> {
         }
     }
 
+    /// Hashes the bytes, with each run ID in them replaced by the position of its run.
     fn text(&mut self, bytes: &[u8]) {
         let text = std::str::from_utf8(bytes).unwrap_or_default();
         if !self.run_ids.iter().any(|id| text.contains(id)) {
             return self.add(bytes);
         }
-        let replace = |text: String, (number, id): (usize, &String)| text.replace(id, &format!("run {number}"));
-        self.add(self.run_ids.iter().enumerate().fold(text.to_owned(), replace));
+        let mut normalized = text.to_owned();
+        for (number, id) in self.run_ids.iter().enumerate() {
+            normalized = normalized.replace(id, &format!("run {number}"));
+        }
+        self.add(normalized);
     }
 
     fn payload(&mut self, payload: &Payload) {
@@ -225,6 +230,7 @@ impl StateHasher<'_> {
         }
     }
 
+    /// Hashes the run as it will be once its `pending` entries are committed.
     fn run(&mut self, run: &Run, pending: &[NewEntry], inbox: &[InboxItem]) {
         if pending.is_empty() {
             return self.journal_state(run, inbox);
@@ -260,9 +266,9 @@ impl StateHasher<'_> {
                 }
             }
         }
-        let forward = run.phase == RunPhase::Forward;
+        let is_forward = run.phase == RunPhase::Forward;
         // Signals are not consumed after the body has ended.
-        let unread = inbox.iter().filter(|item| forward || !item.body.starts_with(b"{\"signal\""));
+        let unread = inbox.iter().filter(|item| is_forward || !item.body.starts_with(b"{\"signal\""));
         unread.filter(|item| !run.inbox_taken.contains(&item.number)).for_each(|item| self.text(&item.body));
         run.held.iter().for_each(|held| self.payload(held));
         self.add((run.released, run.paused().is_some()));
@@ -345,17 +351,18 @@ impl StateHasher<'_> {
         }
         if self.context.has_events && self.context.breaker_of(run, call).is_some() {
             self.add(run.breaker_wait(call).map(|wait| wait.pass.is_some()));
-            // Excused failures change nothing else, and would look like a loop.
+            // A failure that the breaker excuses changes nothing else in the hash. Without the number of attempts, a
+            // series of such failures would look like a loop.
             self.add(run.delayed_since(call).map(|_| step.forward.started + step.check.started + step.undo.started));
         }
-        let forward = run.phase == RunPhase::Forward;
+        let is_forward = run.phase == RunPhase::Forward;
         match &step.status {
-            StepStatus::Done { .. } if is_settled && !forward => {}
+            StepStatus::Done { .. } if is_settled && !is_forward => {}
             StepStatus::Done { output, .. } => {
                 self.derived(output);
                 self.derived(&step.inputs);
             }
-            StepStatus::Failed { .. } if !forward => self.add("failed"),
+            StepStatus::Failed { .. } if !is_forward => self.add("failed"),
             StepStatus::Failed { error: StepErrorRecord::Failed(error) } => self.payload(error),
             StepStatus::Failed { error: StepErrorRecord::Unanswered(message) } => self.add(message),
             StepStatus::Open => {

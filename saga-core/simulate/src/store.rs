@@ -66,6 +66,7 @@ impl SimulatedStore {
         result.ok_or_else(|| StoreError::Unavailable("the simulated store returned no result".to_owned()))
     }
 
+    /// Chooses a fault or an event for a commit, and acts it out. Calls `effect` if the first write succeeds.
     async fn commit_with_faults(
         &self,
         writes: Vec<Operation>,
@@ -90,6 +91,7 @@ impl SimulatedStore {
         };
         context.chooser.gate(self.worker).await;
         let first = writes.first().and_then(Operation::as_write);
+        // The store was restored, and the recovery is not stored yet: see `events::restores`.
         if context.backups().is_some_and(|backups| backups.unnoticed.is_some()) {
             match restores::fate_of_commit(context, &writes).await {
                 CommitFate::Continues => return commit_and_wake(writes).await,
@@ -175,6 +177,7 @@ impl SimulatedStore {
         Ok(())
     }
 
+    /// Writes to the shared store without a fault, records what was written, and checks the invariants.
     async fn write(&self, operations: Vec<Operation>, next_turn: Option<NewRun>) -> CommitResults {
         let context = &self.context;
         let writes: Vec<Write> = operations.iter().filter_map(Operation::as_write).cloned().collect();
@@ -198,21 +201,10 @@ impl SimulatedStore {
             }
         };
         for (write, _) in writes.iter().zip(&results).filter(|(_, result)| result.is_ok()) {
-            context.chooser.trace(|trace| trace.add_write(context.now(), write));
-            match write {
-                Write::Append(append) => {
-                    context.pace().appended(append, context.now());
-                    handovers::note_append(context, append);
-                }
-                _ => context.change(),
-            }
-            if let Write::Append(append) = write
-                && let Some(violation) = invariants::after_append(context, append, self.generation).await
-            {
-                context.chooser.report_violation(violation);
-            }
+            self.note_write(write).await;
         }
-        if writes.iter().any(|write| !matches!(write, Write::Append(append) if append.entries.is_empty())) {
+        let is_empty_append = |write: &Write| matches!(write, Write::Append(append) if append.entries.is_empty());
+        if !writes.iter().all(is_empty_append) {
             context.take_backup();
         }
         context.changed.notify_waiters();
@@ -231,6 +223,21 @@ impl SimulatedStore {
             self.note_leases(&worker).await?;
         }
         Ok(results)
+    }
+
+    /// Records a write that the store has accepted, and checks the invariants of an append.
+    async fn note_write(&self, write: &Write) {
+        let context = &self.context;
+        context.chooser.trace(|trace| trace.add_write(context.now(), write));
+        let Write::Append(append) = write else {
+            context.change();
+            return;
+        };
+        context.pace().appended(append, context.now());
+        handovers::note_append(context, append);
+        if let Some(violation) = invariants::after_append(context, append, self.generation).await {
+            context.chooser.report_violation(violation);
+        }
     }
 
     /// During a deploy, the simulator decides which worker claims a run. A worker that does not serve all runs then
@@ -302,6 +309,7 @@ impl SimulatedStore {
         Ok(claimed)
     }
 
+    /// Chooses a fault for a write to the register of a `once` claim, and acts it out.
     async fn swap_with_faults(
         &self,
         verb: &str,
@@ -377,6 +385,7 @@ impl SimulatedStore {
         options
     }
 
+    /// Whether the clock can skip past the run's deadline without distorting an attempt or a request in flight.
     fn can_jump_clock(&self) -> bool {
         let context = &self.context;
         // An attempt occupies a limit that a competitor needs.

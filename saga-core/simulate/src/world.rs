@@ -185,7 +185,10 @@ impl World {
             // The function passed to `.keys(..)` may assume a long key. Pass it another form only if `text` contains
             // that form.
             let is_sent_as = |key: &str| {
-                key == text || text.to_lowercase().contains(&key.to_lowercase()) && self.sent_as(key) == text
+                if key == text {
+                    return true;
+                }
+                text.to_lowercase().contains(&key.to_lowercase()) && self.sent_as(key) == text
             };
             let alias = ledger.requests.iter().find_map(|(name, (key, target))| {
                 let form =
