@@ -125,21 +125,22 @@ impl Request {
     pub(crate) async fn attempt(&self, run: &TestRun, phase: Phase, made: Option<&Payload>) -> Result<Success, Failed> {
         let result = self.perform(run, phase, made).await;
         let effects = &mut run.ledger().effects;
-        let is_own = |effect: &Effect| effect.request.context.call == self.context.call;
+        let is_of_this_call = |effect: &Effect| effect.request.context.call == self.context.call;
         let output = match (&result, phase) {
             (Ok(Success::Done(output)), _) => Some(output.clone()),
             (Err(failed), Phase::Forward) if failed.report.class == Class::Unknown => None,
             (Err(_), Phase::Forward) if self.context.reporter.checkpoint().is_some() => None,
             (Ok(Success::Undone), _) => {
-                effects.retain(|effect| !is_own(effect));
+                effects.retain(|effect| !is_of_this_call(effect));
                 return result;
             }
             _ => return result,
         };
         // A step that was sent twice may have two effects with different outputs.
-        let is_known = effects.iter().any(|known| is_own(known) && (output.is_none() || known.output == output));
+        let covers_output = |known: &Effect| output.is_none() || known.output == output;
+        let is_known = effects.iter().any(|known| is_of_this_call(known) && covers_output(known));
         if !is_known && !self.contract().is_read_only() {
-            effects.retain(|known| !is_own(known) || known.output.is_some());
+            effects.retain(|known| !is_of_this_call(known) || known.output.is_some());
             effects.push(Effect { request: self.clone(), output });
         }
         result
@@ -155,8 +156,8 @@ impl Request {
         let contract = self.contract();
         let timeout = contract.timeout.min(LONGEST);
         let refused = |message: String| Failed::new(Class::Refused, message);
-        let transaction = contract.is_transactional().then(|| TransactionRun::new(timeout));
-        let transaction = transaction.transpose().map_err(refused)?;
+        let transaction =
+            if contract.is_transactional() { Some(TransactionRun::new(timeout).map_err(refused)?) } else { None };
         let cx = self.context.context(phase, transaction.as_ref().map(|run| run.store.clone()));
         let input = attempt_input(self.inputs.clone(), run.ledger().evidence.clone(), made.cloned());
         let unknown = if contract.is_transactional() { Class::Transient } else { Class::Unknown };
@@ -193,16 +194,26 @@ impl Request {
     /// effect, and the experiment would blame the check or the undo.
     pub(crate) async fn send(&self, run: &TestRun, phase: Phase, made: Option<&Payload>) -> Result<Success, Failed> {
         let Some(retry_for) = run.retry_for else { return self.attempt(run, phase, made).await };
-        let may_repeat = phase != Phase::Forward || self.context.attempt > 1 && self.contract().may_be_sent_again();
-        let (mut request, started) = (self.clone(), Instant::now());
-        let (mut backoff, mut requested) = (FIRST_DELAY, Duration::ZERO);
+        let may_repeat = match phase {
+            Phase::Forward => self.context.attempt > 1 && self.contract().may_be_sent_again(),
+            Phase::Check | Phase::Undo => true,
+        };
+        let mut request = self.clone();
+        let started = Instant::now();
+        let mut backoff = FIRST_DELAY;
+        // The total delay that the remote service has requested.
+        let mut requested = Duration::ZERO;
         loop {
             let mut failed = match request.attempt(run, phase, made).await {
                 Ok(success) => return Ok(success),
                 Err(failed) => failed,
             };
-            let class = failed.report.class;
-            if class == Class::Refused || class == Class::Unknown && !may_repeat || failed.is(PANICKED) {
+            let is_final = match failed.report.class {
+                Class::Refused => true,
+                Class::Unknown => !may_repeat,
+                Class::Transient => false,
+            };
+            if is_final || failed.is(PANICKED) {
                 return Err(failed);
             }
             let delay = failed.retry_after.map_or(backoff, |delay| delay.max(backoff));

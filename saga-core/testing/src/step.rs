@@ -286,7 +286,8 @@ impl<S: Step> TestCall<S> {
     /// transaction cannot begin or commit.
     pub async fn run(&self) -> Result<Done<S>, S::Error> {
         let Success::Done(output) = self.send(Phase::Forward, None).await? else { unexpected::<S>() };
-        let (call, value) = (self.request.context.call, deserialize::<S>(&output));
+        let call = self.request.context.call;
+        let value = deserialize::<S>(&output);
         let evidence = &mut self.run.ledger().evidence;
         evidence.retain(|(known, _)| *known != call);
         evidence.push((call, output));
@@ -347,7 +348,8 @@ impl<S: Step> TestCall<S> {
 
     async fn send(&self, phase: Phase, made: Option<&Payload>) -> Result<Success, S::Error> {
         self.request.send(&self.run, phase, made).await.map_err(|Failed { report, error, .. }| {
-            let (name, message) = (S::CONTRACT.name, report.message);
+            let name = S::CONTRACT.name;
+            let message = report.message;
             let (function, context) = match phase {
                 Phase::Forward => (format!("`{name}`"), "step_cx"),
                 Phase::Check => (format!("the check of `{name}`"), "step_cx"),

@@ -32,7 +32,9 @@ pub struct TransactionRun {
 impl TransactionRun {
     /// Prepares the run for an attempt with this timeout.
     pub fn new(timeout: Duration) -> Result<TransactionRun, String> {
-        let (id, encoding, inputs) = (RunId::fresh(), Encoding::default(), Payload::from_bytes(*b"{}"));
+        let id = RunId::fresh();
+        let encoding = Encoding::default();
+        let inputs = Payload::from_bytes(*b"{}");
         let definition = DefinitionRow { saga: NAME.to_owned(), version: 1, fingerprint: Fingerprint(0) };
         let mut started = Entry::Started {
             saga: definition.saga.clone(),

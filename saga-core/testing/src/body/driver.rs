@@ -143,7 +143,6 @@ impl<'a> Driver<'a> {
         retries: RetryDefaults,
     ) -> Driver<'a> {
         let events = messages.into_iter().map(|(delay, command)| (now.plus(delay), Event::Message(command))).collect();
-        let (inbox, arrived, record) = Default::default();
         Driver {
             definition,
             keeps,
@@ -154,11 +153,11 @@ impl<'a> Driver<'a> {
             retries,
             now,
             events,
-            inbox,
-            arrived,
+            inbox: Vec::new(),
+            arrived: Vec::new(),
             last_item: 0,
             last_id: 0,
-            record,
+            record: Record::default(),
         }
     }
 
@@ -182,8 +181,15 @@ impl<'a> Driver<'a> {
         let parts = self.stubs.iter().filter(|stub| matches!(stub.respond, Respond::Part(_)));
         let delays = parts.map(|stub| (stub.target.id, stub.delay)).collect();
         body.exchange().stub_parts(PartStubs { delays, ..PartStubs::default() });
-        let (due, lines, received, made_up) = Default::default();
-        let mut turn = Turn { run, body, due, lines, received, made_up, next_inputs: None };
+        let mut turn = Turn {
+            run,
+            body,
+            due: Vec::new(),
+            lines: Vec::new(),
+            received: Vec::new(),
+            made_up: Vec::new(),
+            next_inputs: None,
+        };
         self.deliver(&mut turn)?;
         for _ in 0..MAX_DECISIONS {
             turn.journal_made_up(self.now)?;
@@ -322,15 +328,19 @@ impl<'a> Driver<'a> {
 
     /// If `call` stands for a stubbed part, calls the stub and leaves its result for the body's next poll.
     fn call_part_stub(&mut self, turn: &mut Turn, call: CallNumber) -> Result<(), String> {
-        let (part, exchange, steps) = (turn.part_at(call), turn.body.exchange(), Rc::default());
+        let part = turn.part_at(call);
+        let exchange = turn.body.exchange();
+        let steps = Rc::default();
         let stub = self.stubs.iter_mut().find(|stub| Some(stub.target.id) == part);
         let Some(Stub { respond: Respond::Part(respond), target, .. }) = stub else { return Ok(()) };
         let result = respond(StubbedPart { run: turn.run.id, first: exchange.next_call(), steps: Rc::clone(&steps) });
         let steps = steps.take();
-        let is_called =
-            |step: &StepContract| self.definition.step(step.name).is_some_and(|own| own.function() == step.function());
+        let is_called = |step: &StepContract| {
+            self.definition.step(step.name).is_some_and(|known| known.function() == step.function())
+        };
         if let Some((_, step, _)) = steps.iter().find(|(_, step, _)| !is_called(step)) {
-            let (part, (module, step)) = (target.label(), step.function());
+            let part = target.label();
+            let (module, step) = step.function();
             return Err(format!("the stub of `{part}` completes `{module}::{step}`, which the saga never calls"));
         }
         exchange.with_part_stubs(|stubs| {
@@ -393,7 +403,11 @@ impl<'a> Driver<'a> {
                 && let Some(&(_, index)) = turn.lines.iter().find(|(call, _)| *call == start.call)
             {
                 self.record.lines.remove(index);
-                turn.lines.iter_mut().filter(|(_, later)| *later > index).for_each(|(_, later)| *later -= 1);
+                for (_, line) in &mut turn.lines {
+                    if *line > index {
+                        *line -= 1;
+                    }
+                }
             }
             let report = Code::NotSent.report(Class::Transient, "another branch was first");
             self.end_attempt(turn, start, self.now, Outcome::Deferred(report, None, Duration::ZERO).into())?;
@@ -403,7 +417,8 @@ impl<'a> Driver<'a> {
 
     /// Adds to the record what the entry means for the test.
     fn log(&mut self, turn: &mut Turn, entry: &Entry) -> Result<(), String> {
-        let (run, record) = (&turn.run, &mut self.record);
+        let run = &turn.run;
+        let record = &mut self.record;
         match entry {
             Entry::WaitStarted { call, .. } => {
                 if let Some(stub) = self.stubs.iter_mut().find(|stub| Some(stub.target.id) == turn.part_at(*call)) {

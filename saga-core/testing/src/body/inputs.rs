@@ -63,7 +63,9 @@ pub(super) fn split(
     }
 
     let input = |value: &RawValue| {
-        let reference = serde_json::from_str(value.get()).ok().filter(|_| value.get().starts_with('{'));
+        // serde would also read an array such as `[1]` as a `Reference`.
+        let is_object = value.get().starts_with('{');
+        let reference = if is_object { serde_json::from_str(value.get()).ok() } else { None };
         let known = reference.and_then(|Reference { done }| evidence.iter().find(|(call, _)| *call == done));
         RawInput { json: value.get().to_owned(), evidence: known.map(|&(call, output)| (run, call, output.clone())) }
     };

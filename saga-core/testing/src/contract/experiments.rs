@@ -220,17 +220,21 @@ impl Lab<'_> {
     async fn check_sees_effect(&mut self) -> Judged {
         let trial = self.trial().await?;
         let output = trial.send().await?;
-        let (settle, mut missed, mut found_after) = (trial.settle(), false, Duration::ZERO);
+        let settle = trial.settle();
+        let mut missed = false;
+        let mut found_after = Duration::ZERO;
         let is_final = |found: &CheckResult<Payload>, elapsed: Duration| {
             // The request has ended, so only `settle` remains of its quiet time.
-            missed |= *found == CheckResult::NotApplied && (elapsed >= settle || !has_settle(trial.contract()));
+            let must_be_visible = elapsed >= settle || !has_settle(trial.contract());
+            missed |= *found == CheckResult::NotApplied && must_be_visible;
             found_after = elapsed;
             matches!(found, CheckResult::Applied(_) | CheckResult::CannotTell)
         };
         let found = trial.check_until(is_final).await?;
         let after = duration_text(found_after);
         if matches!(found, Ok(CheckResult::Applied(_))) {
-            (self.check_works, self.lag) = (true, self.lag.max(found_after));
+            self.check_works = true;
+            self.lag = self.lag.max(found_after);
         }
         match found {
             Ok(CheckResult::Applied(_)) if missed => violated(
@@ -388,9 +392,12 @@ impl Lab<'_> {
         }
         self.let_settle(&trial).await;
         let advice = format!("undo only the effect of `cx.effect_key()`, or {NEEDS_OUTPUT}");
-        let (own, other) = (trial.count().await?, bystander.count().await?);
+        let trial_count = trial.count().await?;
+        let bystander_count = bystander.count().await?;
         match before {
-            Some(_) if own == Some(0) && other == before => holds("the undo succeeded, and the count did not change"),
+            Some(_) if trial_count == Some(0) && bystander_count == before => {
+                holds("the undo succeeded, and the count did not change")
+            }
             Some(_) => self.confuses_calls("the undo changed the count, although its step was never sent", &advice),
             None if was_found && bystander.check().await? == Ok(CheckResult::NotApplied) => {
                 self.confuses_calls("the undo removed the effect of another call", &advice)

@@ -161,9 +161,11 @@ impl<'a> Lab<'a> {
             let mut left = Vec::new();
             // Observe the step's own effect first, because undoing the earlier steps also changes the count.
             if let Some(trial) = trials.iter().find(|trial| trial.request.context.run == run.id) {
-                let (was_live, has_undo) = (trial.is_live(), self.contract.is_compensable());
+                let was_live = trial.is_live();
+                let has_undo = self.contract.is_compensable();
                 let mut reasons = if has_undo { trial.undo_effects().await } else { Vec::new() };
-                if reasons.is_empty() && (has_undo || !was_live) {
+                let should_be_gone = has_undo || !was_live;
+                if reasons.is_empty() && should_be_gone {
                     reasons.extend(self.remainder(trial, experiment, verdict, was_live).await);
                 }
                 left.extend(reasons.into_iter().map(|reason| (trial.request.clone(), reason)));
@@ -195,7 +197,7 @@ impl<'a> Lab<'a> {
             RequestAfterUndo | DuplicateAfterUndo => verdict != Verdict::Holds && was_live,
             _ => false,
         };
-        is_doubtful.then(|| format!("it may remain after the experiment \"{kind}\""))
+        if is_doubtful { Some(format!("it may remain after the experiment \"{kind}\"")) } else { None }
     }
 }
 

@@ -54,9 +54,11 @@ pub fn contract_with<'a, P: Send + Sync + 'static, S: Step>(
     env: P,
     prepare: impl AsyncFn(TestCx<P>) -> Result<TestCall<S>, Box<dyn Error>> + 'a,
 ) -> ContractTest<'a, S> {
-    let (env, prepare) = (Arc::new(env), Rc::new(prepare));
+    let env = Arc::new(env);
+    let prepare = Rc::new(prepare);
     let prepare: PrepareCall<'a, S> = Rc::new(move |run, defaults| {
-        let (test, prepare) = (TestCx::shared(env.clone(), run).defaults(defaults), prepare.clone());
+        let test = TestCx::shared(env.clone(), run).defaults(defaults);
+        let prepare = prepare.clone();
         Box::pin(async move { prepare(test).await.map_err(|error| error.to_string()) })
     });
     ContractTest {
@@ -141,12 +143,14 @@ impl<'a, S: Step> ContractTest<'a, S> {
         let ContractTest { prepare, defaults, count, wait, allowed, allows_unobserved } = self;
         let has_count = count.is_some();
         let prepare: Prepare<'a> = Box::new(move |run| {
-            let (prepared, count) = (prepare(run, defaults), count.clone());
+            let prepared = prepare(run, defaults);
+            let count = count.clone();
             Box::pin(async move {
                 // Catch a panic, so that the steps that have already run are undone.
                 let call = catch_async_panic(prepared).await.and_then(|prepared| prepared);
                 let call = call.map_err(|error| Abort::fatal(format!("the call cannot be prepared: {error}")))?;
-                let (request, run) = (call.request.clone(), call.run.clone());
+                let request = call.request.clone();
+                let run = call.run.clone();
                 let count = count.map(|count| -> Count<'a> {
                     Box::new(move || {
                         let counted = catch_async_panic(count(call.step_cx()));
@@ -161,8 +165,8 @@ impl<'a, S: Step> ContractTest<'a, S> {
         for experiment in Experiment::ALL {
             let Judgement { verdict, detail, advice, is_suspect } = lab.run(experiment).await;
             let is_allowed = match verdict {
-                Verdict::Violated => allowed.contains(&experiment),
-                Verdict::NotObserved => allows_unobserved && !is_suspect || allowed.contains(&experiment),
+                Verdict::NotObserved if allows_unobserved && !is_suspect => true,
+                Verdict::Violated | Verdict::NotObserved => allowed.contains(&experiment),
                 Verdict::Holds | Verdict::NotApplicable | Verdict::Failed => false,
             };
             findings.push(Finding { experiment, verdict, detail, advice, is_allowed });
@@ -178,7 +182,8 @@ impl<'a, S: Step> ContractTest<'a, S> {
     pub async fn prove(self) {
         if let Some(check) = S::CONTRACT.verification.filter(|check| check.settle > DEFAULT_WAIT) {
             // Bypasses the harness's capture, because the test would otherwise seem to hang.
-            let (step, settle) = (S::CONTRACT.name, crate::duration_text(check.settle));
+            let step = S::CONTRACT.name;
+            let settle = crate::duration_text(check.settle);
             let _ = writeln!(io::stderr(), "contract of `{step}`: waits several times for its `settle` of {settle}");
         }
         let report = self.run().await;

@@ -114,7 +114,8 @@ impl<'a> Trial<'a> {
             }
             Err(failed) => failed,
         };
-        let (function, message) = (if phase == Phase::Forward { "step" } else { phase.name() }, &failed.report.message);
+        let function = if phase == Phase::Forward { "step" } else { phase.name() };
+        let message = &failed.report.message;
         let abort = Abort::failed(format!("the {function} failed: {message}"));
         Err(match failed.report.class {
             _ if failed.is(PANICKED) => abort.advise("handle this case, or return an error, instead of panicking"),
@@ -122,7 +123,7 @@ impl<'a> Trial<'a> {
             Class::Refused => abort,
             Class::Transient => Abort::failed(format!("the {function} failed with a transient error: {message}")),
             Class::Unknown => Abort {
-                unknown: failed.error.is_some().then(|| message.clone()),
+                unknown: if failed.error.is_some() { Some(message.clone()) } else { None },
                 ..Abort::failed(format!("the {function} failed with an unknown outcome: {message}"))
             },
         })

@@ -97,7 +97,8 @@ fn render(value: &Value, indent: usize) -> String {
         Value::Array(items) => ('[', Vec::from_iter(items.iter().map(|item| render(item, indent + 2))), ']'),
         _ => return value.to_string(),
     };
-    let (line, margin) = (items.join(", "), " ".repeat(indent));
+    let line = items.join(", ");
+    let margin = " ".repeat(indent);
     if indent + line.len() <= WIDTH && !line.contains('\n') {
         return format!("{open}{line}{close}");
     }

@@ -170,7 +170,10 @@ fn lost_keys(old: &Entry, code: &BTreeMap<Item, Snapshot>, added: &BTreeMap<Item
     let lost = old.keys.iter().filter(|&(title, _)| {
         let has_key = |new: &Snapshot| !successors(old, title, new).is_empty();
         let is_kept = code.get(&old.item).map_or_else(|| code.values().any(has_key), has_key);
-        !is_kept || added.iter().any(|(item, new)| is_later_version(item, &old.item) && !has_key(new))
+        if !is_kept {
+            return true;
+        }
+        added.iter().any(|(item, new)| is_later_version(item, &old.item) && !has_key(new))
     });
     let change = |(title, name): (&String, _)| {
         let text = format!("{title} is no longer `{name}`, so earlier runs do not block new ones: restore it");
@@ -194,7 +197,7 @@ fn removal(entry: &Entry, added: &BTreeMap<Item, Snapshot>) -> Change {
 
 fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
     let mut changes = Vec::new();
-    let version = matches!(old.item, Item::Saga { .. }).then_some(new.version);
+    let version = if matches!(old.item, Item::Saga { .. }) { Some(new.version) } else { None };
     if let Err(difference) = new.revision.can_replace(&old.revision, version) {
         // The shapes would repeat a renamed input.
         return vec![Change::Breaking(difference.located_in(new.parts.iter().copied()).to_string())];
@@ -238,7 +241,9 @@ fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
             None => added.push(title.as_str()),
         }
     }
-    changes.extend((!added.is_empty()).then(|| Change::Compatible(format!("it also stores {}", added.join(", ")))));
+    if !added.is_empty() {
+        changes.push(Change::Compatible(format!("it also stores {}", added.join(", "))));
+    }
     changes
 }
 
