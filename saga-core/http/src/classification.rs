@@ -37,8 +37,8 @@ impl Endpoint {
         };
         let failure = failure.redacted(secrets);
 
-        // An undo compares the status with 404 itself, and takes a proxy's response for "nothing to undo". The engine
-        // then fails the attempt with this report.
+        // An undo may compare the status with 404 itself, and so take a proxy's response for "nothing to undo". If it
+        // does, the engine fails the attempt with this report.
         if says_not_found && failure.class() != Class::Refused {
             attempt.log().lock().foreign_not_found = Some(FailureReport::of(&failure));
         }

@@ -15,7 +15,7 @@ pub(crate) fn begin_write(attempt: &AttemptView<'_>, is_item: bool) {
     let mut log = attempt.log().lock();
     log.has_several_writes |= attempt.possible_effects() > 0;
     log.unanswered_writes += 1;
-    // An undo's search finds nothing, and the undo sends its write anyway. Its result no longer rests on that search.
+    // An undo may send its write although its search has found nothing. Its result then no longer rests on that search.
     log.findings.search = None;
     attempt.add_possible_effect();
 }
@@ -49,8 +49,8 @@ pub(crate) fn finish(
     }
     log.is_unanswered = !failure.may_be_a_decline();
 
-    // A step holds one seat, and its request for the next is throttled. That request has had no effect, but the
-    // attempt has.
+    // An attempt can have an effect although this request has had none. For example, a step holds one seat, and its
+    // request for the next is throttled.
     let has_other_effects = !is_only_doubt && attempt.possible_effects() > 0;
     if has_other_effects {
         return Err(failure.after_an_effect());

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 /// Logs the payment in a successful response, and whether a search has missed it.
 pub(crate) fn note(attempt: &AttemptView<'_>, preset: Preset, uri: &Uri, response: &Response, body: &Value) {
-    // A proxy answers every request with a maintenance page and `200 OK`. That does not show a successful payment.
+    // A proxy may answer every request with a maintenance page and `200 OK`. That does not show a successful payment.
     if status::is_html(response.bytes()) {
         let page = SeenPayment { state: PaymentState::Unfinished, is_own: false, may_yet_apply: false };
         attempt.log().lock().findings.note(page);

@@ -61,7 +61,8 @@ fn is_other_put_or_delete(attempt: &AttemptView<'_>, request: &http::Request<Byt
         Some(earlier) => is_delete || earlier.target != target,
         // Nothing is recorded, as after a worker has died. An undo that deletes the remaining seats may have deleted
         // others under its key. But a step that is not idempotent by itself keeps the key by which its effect is known.
-        None => is_delete && (attempt.is_undo() || attempt.idempotency() == Some(Idempotency::Idempotent)),
+        None if is_delete => attempt.is_undo() || attempt.idempotency() == Some(Idempotency::Idempotent),
+        None => false,
     }
 }
 
@@ -71,8 +72,10 @@ fn follows_any_write(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) 
     attempt.log().lock().writes.keys().any(|(known, _)| *known == service)
 }
 
-/// A step's first write is throttled, and the step goes on to another URL. The first write holds no key now, but the
-/// retry will send it under the call's key again.
+/// Returns whether the attempt's first write to the service is left for a retry, and went to another URL.
+///
+/// For example, a step's first write is throttled, and the step goes on to another URL. The first write holds no key
+/// now, but the retry will send it under the call's key again.
 fn follows_postponed_write(attempt: &AttemptView<'_>, service: u32, target: u16) -> bool {
     let first = attempt.first_write(service).and_then(|write| write.content);
     attempt.log().lock().has_postponed_write && first.is_some_and(|first| first.target != target)
@@ -108,7 +111,7 @@ fn is_other_keyless_write(attempt: &AttemptView<'_>, request: &http::Request<Byt
     if first.target != target(request) {
         return true;
     }
-    // A step's only request has a new timestamp in its retry. It is still the same operation.
+    // If a step has only one request, a changed body, such as one with a new timestamp, is still the same operation.
     let has_several_requests = first.is_shared || attempt.log().lock().has_non_login_requests;
     has_several_requests && first.request != digest.short()
 }
@@ -125,17 +128,17 @@ fn follows_different_write(attempt: &AttemptView<'_>, request: &http::Request<By
 ///
 /// A new key could double the effect here, so the only safe answer to a doubt is a review. This rule therefore needs
 /// more evidence than the others.
-pub(crate) fn is_other_keyed_write(attempt: &AttemptView<'_>, earlier: WriteContent, own: WriteContent) -> bool {
+pub(crate) fn is_other_keyed_write(attempt: &AttemptView<'_>, earlier: WriteContent, current: WriteContent) -> bool {
     // The earlier attempt went on to a second write, so the code is known to have several operations.
     if earlier.is_shared {
         return true;
     }
-    let have_lookups_changed = own.lookups.is_some_and(|digest| digest != earlier.lookups.unwrap_or(0));
+    let have_lookups_changed = current.lookups.is_some_and(|digest| digest != earlier.lookups.unwrap_or(0));
     if attempt.is_undo() {
-        // An undo lists the remaining seats, and releases each through the same URL.
+        // The URL need not differ: an undo may list the remaining seats, and release each through the same URL.
         return have_lookups_changed;
     }
     // A step fetches a new price, and sends it to the same URL. That is the one operation that `idempotent(key)`
     // declares, so only another URL counts.
-    have_lookups_changed && earlier.target != own.target
+    have_lookups_changed && earlier.target != current.target
 }

@@ -43,7 +43,7 @@ pub(crate) fn check(
         return Ok(());
     };
     let header = hash(&[name.as_ref(), &[style.is_quoted.into()]]) as u32;
-    let own = WriteContent {
+    let current = WriteContent {
         key: hash(&[key.as_bytes()]) as u32,
         target: target(request),
         request: digest.short(),
@@ -51,20 +51,20 @@ pub(crate) fn check(
         is_item: style.origin == KeyOrigin::Chosen,
         is_shared: relies_on_key && earlier_content.is_some_and(|earlier| earlier.is_shared),
     };
-    if relies_on_key && earlier.is_some_and(|earlier| has_changed_key(earlier, header, own)) {
+    if relies_on_key && earlier.is_some_and(|earlier| has_changed_key(earlier, header, current)) {
         return Err(HttpFailure::key_changed(description));
     }
     // A write with an `item` may change, as with a new price for the same seat, because the item names its operation.
     if style.item.is_none()
         && let Some(earlier) = earlier_content
-        && own.reuses_key_of(earlier)
+        && current.reuses_key_of(earlier)
     {
-        if relies_on_key && !is_put_or_delete && is_other_keyed_write(attempt, earlier, own) {
+        if relies_on_key && !is_put_or_delete && is_other_keyed_write(attempt, earlier, current) {
             return Err(HttpFailure::request_changed(description));
         }
         warn_of_changed_request(attempt, description);
     }
-    attempt.note_first_write(FirstWrite { service, header, content: Some(own) });
+    attempt.note_first_write(FirstWrite { service, header, content: Some(current) });
     Ok(())
 }
 
@@ -77,14 +77,15 @@ fn has_dropped_key(earlier: WriteContent, request: &http::Request<Bytes>) -> boo
 
 /// Returns whether the service would not recognize the retry by its key: a deploy has moved the key to another header,
 /// for example, or has added an `item` to the same request.
-fn has_changed_key(earlier: FirstWrite, own_header: u32, own: WriteContent) -> bool {
-    if earlier.header != own_header {
+fn has_changed_key(earlier: FirstWrite, current_header: u32, current: WriteContent) -> bool {
+    if earlier.header != current_header {
         return true;
     }
     let Some(earlier) = earlier.content else { return false };
-    // A step orders two equal tickets, each as an item. Its retry may start with the second.
-    let are_items = earlier.is_item && own.is_item;
-    earlier.request == own.request && earlier.key != own.key && !are_items
+    // Two items may have equal requests under different keys. For example, a step orders two equal tickets, and its
+    // retry starts with the second.
+    let are_items = earlier.is_item && current.is_item;
+    earlier.request == current.request && earlier.key != current.key && !are_items
 }
 
 fn warn_of_changed_request(attempt: &AttemptView<'_>, description: &str) {
