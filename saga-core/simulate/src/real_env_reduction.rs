@@ -1,8 +1,10 @@
 //! Search-space reduction in a real environment, where each schedule costs real I/O.
 //!
 //! The search keeps the faults that make the user's code run differently, and omits those that test only the engine.
-//! The search with a free refusal or cancel multiplies its faults, so it keeps one of each kind. Random schedules and
-//! replays keep all choices.
+//! Random schedules and replays keep all choices.
+//!
+//! With `faults(1)`, a second search adds a *free fault* to each schedule: a refusal or a cancel before or after the
+//! one fault, so that this fault can hit an undo. That multiplies the schedules, so it keeps one fault of each kind.
 
 use super::choice::Choice;
 use super::context::Context;
@@ -10,7 +12,9 @@ use saga_model::contract::StepContract;
 use saga_model::journal::{Phase, Run, StepStatus};
 use saga_model::run::RunId;
 
-/// Keeps the options that `is_kept` accepts. Another order of branches is combined only with refusals and cancels.
+/// Keeps `Go` and the options that `is_kept` accepts, during a search in a real environment.
+///
+/// Once a schedule has changed the order of its branches with `Slow`, its only faults are refusals and cancels.
 fn retain(context: &Context, options: &mut Vec<Choice>, is_kept: impl Fn(Choice) -> bool) {
     if context.real_env.is_none() || !context.chooser.is_searching() {
         return;
@@ -52,20 +56,22 @@ pub(crate) async fn filter_commit(context: &Context, run: RunId, has_transaction
         return;
     }
     let chooser = &context.chooser;
-    let has_free_fault = context.chooser.has_free_fault;
-    let has_disturbed_step = |run: &Run| {
+    let has_free_fault = chooser.has_free_fault;
+    let any_open_step_had_fault = |run: &Run| {
         let mut open = run.steps().filter(|(_, step)| step.status == StepStatus::Open);
         open.any(|(call, _)| chooser.has_disturbed((run.id, call, Phase::Forward)))
     };
-    let has_disturbed_step = context.with_run(run, has_disturbed_step).await.unwrap_or(false);
+    let has_disturbed_step = context.with_run(run, any_open_step_had_fault).await.unwrap_or(false);
     retain(context, options, |option| match option {
         Choice::Post(_) => true,
+        Choice::Cancel if !has_free_fault => true,
         // Once the step that had the fault has ended, a refusal of a later step leads to the same undos.
-        Choice::Cancel => !has_free_fault || chooser.is_happy_path() || has_disturbed_step,
+        Choice::Cancel => chooser.is_happy_path() || has_disturbed_step,
         Choice::Deadline => !has_free_fault,
+        Choice::DieBefore | Choice::DieAfter if !has_transaction => false,
         // After the free fault, this hits an undo.
-        Choice::DieBefore => has_transaction && (!has_free_fault || !chooser.is_happy_path()),
-        Choice::DieAfter => has_transaction && !has_free_fault,
+        Choice::DieBefore => !has_free_fault || !chooser.is_happy_path(),
+        Choice::DieAfter => !has_free_fault,
         _ => false,
     });
 }

@@ -22,6 +22,7 @@ struct Created {
     check: Arc<dyn Fn(Arc<End>) -> LocalFuture<()> + Send + Sync>,
 }
 
+/// The closures of the test, with their types erased.
 pub(crate) struct RealEnvTest {
     create: Arc<dyn Fn(Network) -> LocalFuture<Created> + Send + Sync>,
 }
@@ -40,10 +41,10 @@ impl RealEnvTest {
                 let (environment, mocks) = (*create)(network).await;
                 let environment = Arc::new(environment);
                 let mocks = Arc::new(mocks);
-                let checked = environment.clone();
+                let environment_for_check = environment.clone();
                 let check = move |end: Arc<End>| -> LocalFuture<()> {
                     let check = check.clone();
-                    let environment = checked.clone();
+                    let environment = environment_for_check.clone();
                     let mocks = mocks.clone();
                     Box::pin(async move { (*check)(&environment, &mocks, &end).await })
                 };
@@ -59,10 +60,10 @@ impl RealEnvTest {
         let runtime = new_runtime().map_err(|error| describe(Stopped::NotStarted(error.to_string())))?;
         let create = self.create.clone();
         let network = Network::new(runtime.handle().clone());
-        let own_network = network.clone();
+        let network_for_test = network.clone();
         // The reset of the tables may add a connection to a pool that all schedules share. It would break with the
         // schedule's runtime, so `create` runs on the shared one.
-        match wait_for("environment", LONGEST_WAIT, move || create(own_network)) {
+        match wait_for("environment", LONGEST_WAIT, move || create(network_for_test)) {
             Ok(created) => {
                 let env = Arc::new(RealEnv::new(Arc::downgrade(&created.environment), network, max_effects));
                 Ok(Fixture { env, owned: Some((created, runtime)) })
@@ -85,7 +86,8 @@ pub(crate) struct Fixture {
 impl Fixture {
     /// Runs the test's check. A panic is printed with `thread_name`.
     pub(crate) fn check(&self, thread_name: &str, end: Arc<End>) -> Result<(), String> {
-        let Some(check) = self.owned.as_ref().map(|(created, _)| created.check.clone()) else { return Ok(()) };
+        let Some((created, _)) = &self.owned else { return Ok(()) };
+        let check = created.check.clone();
         let state = end.state;
         wait_for(thread_name, LONGEST_WAIT, move || check(end)).map_err(|stopped| match stopped {
             Stopped::Panicked(message) => format!("the test's check fails (the run's state is `{state}`): {message}"),

@@ -1,4 +1,7 @@
 //! Makes sure that a test with a real environment proves something.
+//!
+//! The simulator cannot see the effects there, so it relies on the test's setup and check. Both are tested on the
+//! *happy path*, which is the schedule without faults. The *books* are the user's tables and the state of the mocks.
 
 use super::choice::Schedule;
 use super::chooser::{Chooser, Strategy};
@@ -51,11 +54,15 @@ impl Simulation {
         Ok(if effects > 0 { Some(HappyPath { end: end.duplicate(), effects }) } else { None })
     }
 
-    /// Fails if the test's check accepts the end of the happy path together with the books of every earlier moment.
+    /// Fails if the test's check cannot notice a missing effect.
+    ///
+    /// For example, the happy path reserves and then charges. It is run again and stopped before the reservation, and
+    /// then before the charge. Each time, the check gets the end of the complete run. It must fail at least once.
     ///
     /// Call it after the search, so that the output of a failing test does not start with the expected panic.
     pub(crate) fn test_the_check(&self, happy_path: Option<HappyPath>) -> Result<(), String> {
-        let (Some(test), Some(HappyPath { end, effects })) = (&self.setup.real_env, happy_path) else { return Ok(()) };
+        let Some(test) = &self.setup.real_env else { return Ok(()) };
+        let Some(HappyPath { end, effects }) = happy_path else { return Ok(()) };
         let end = Arc::new(end);
         for effects_so_far in 0..effects {
             let fixture = test.start(Some(effects_so_far))?;
@@ -73,7 +80,7 @@ impl Simulation {
     }
 }
 
-/// Fails unless the happy path unwinds exactly if the test expects that, and for the expected reason.
+/// Fails if the happy path unwinds unexpectedly, or does not unwind with the `expected` text.
 ///
 /// If the test's database lacks a table, every schedule unwinds at the step that needs it, and the books are correct.
 fn check_failure(end: &End, expected: Option<&str>) -> Result<(), String> {
@@ -108,7 +115,9 @@ fn failure_messages(end: &End) -> Option<Vec<(String, String)>> {
     };
     let mut messages = Vec::new();
     for (call, step) in std::iter::once(end).chain(&end.children).flat_map(|end| end.run.steps()) {
-        if let (None, Some((report, _))) = (step.output(), step.forward.last.as_deref()) {
+        if step.output().is_none()
+            && let Some((report, _)) = step.forward.last.as_deref()
+        {
             let code = report.code.as_ref().map(|code| format!(" ({code})")).unwrap_or_default();
             messages.push((format!("the step {} ({call})", step.step), format!("{}{code}", report.message)));
         }
@@ -122,6 +131,7 @@ fn list(messages: &[(String, String)]) -> String {
     lines.concat()
 }
 
+/// Describes the first difference between two executions of the same schedule.
 fn difference(first: &Execution, second: &Execution) -> Option<String> {
     if let ScheduleEnd::Violation(violation) = &second.end {
         return Some(violation.clone());

@@ -50,8 +50,9 @@ struct History {
 
 impl RealEnv {
     pub(crate) fn new(environment: Weak<dyn Any + Send + Sync>, network: Network, max_effects: Option<usize>) -> Self {
+        let (_, random) = Uuid::new_v4().as_u64_pair();
         // The first byte is zero, so these IDs always sort before that of the explored run, which starts with the time.
-        let id_prefix = Uuid::new_v4().as_u64_pair().1 & (u64::MAX >> 8);
+        let id_prefix = random & (u64::MAX >> 8);
         RealEnv { environment, network, transaction: Arc::default(), max_effects, id_prefix, history: Mutex::default() }
     }
 
@@ -59,6 +60,7 @@ impl RealEnv {
         self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Records an operation that may have changed the database or a mock.
     pub(crate) fn note(&self, operation: impl Hash) {
         self.history().operations.push((hash(operation), None));
     }

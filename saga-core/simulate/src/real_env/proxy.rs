@@ -79,6 +79,7 @@ impl Network {
             None => Choice::Go,
         };
         let forwarded = Forwarded { network: self.clone(), mock, request: Request::from_parts(head, Full::new(body)) };
+        // First decide whether and when the mock gets the request.
         match choice {
             Choice::RequestLost | Choice::Throttled => {}
             Choice::Late | Choice::InProgress => {
@@ -88,6 +89,7 @@ impl Network {
             Choice::ReplyLost | Choice::ServerError => drop(forwarded.send().await?),
             _ => return forwarded.send().await,
         }
+        // After a fault, the client gets an error status or a closed connection instead of the mock's response.
         let status = match choice {
             Choice::Throttled => StatusCode::TOO_MANY_REQUESTS,
             Choice::ServerError => StatusCode::INTERNAL_SERVER_ERROR,
@@ -126,7 +128,10 @@ impl Forwarded {
 /// Returns the addresses of the URL's host, and the text after its port. Resolves no names.
 fn parse_loopback_url(url: &str) -> Option<(Vec<SocketAddr>, &str)> {
     let uri: Uri = url.parse().ok()?;
-    let authority = uri.authority().filter(|authority| !authority.as_str().contains('@'))?;
+    let authority = uri.authority()?;
+    if authority.as_str().contains('@') {
+        return None;
+    }
     let path = url.strip_prefix("http://")?.strip_prefix(authority.as_str())?;
     let hosts: Vec<IpAddr> = match authority.host() {
         "localhost" => vec![Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()],

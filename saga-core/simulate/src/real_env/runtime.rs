@@ -53,7 +53,9 @@ pub(crate) fn wait_for<F: Future<Output: Send + 'static>>(
     limit: Duration,
     start: impl FnOnce() -> F + Send + 'static,
 ) -> Result<F::Output, Stopped> {
-    let (runtime, (sender, result)) = (shared_runtime()?, channel());
+    let runtime = shared_runtime()?;
+    let (sender, result) = channel();
+    // When this function returns, it drops `_is_waiting`, which makes the thread drop the future.
     let (_is_waiting, stopped_waiting) = tokio::sync::oneshot::channel::<()>();
     let work = move || async move {
         tokio::select! {

@@ -1,7 +1,8 @@
 //! The transaction of a `transactional` step, between the end of its attempt and the engine's commit.
 //!
-//! At most one is open. Other code waits in virtual time until it is closed: in real time, it could wait for a row lock
-//! while it blocks the simulator, which would then never commit.
+//! At most one is open, and other attempts wait in virtual time until it is closed. If one of them ran meanwhile, it
+//! could wait for a row lock of that transaction. The simulator's thread is blocked during an attempt, so it would
+//! never commit the transaction and release the lock.
 
 use super::runtime::{LONGEST_WAIT, wait_for};
 use saga_engine::authoring::step::Commit;
@@ -35,6 +36,7 @@ fn roll_back(transaction: &Shared) {
 /// The latest transaction of an execution.
 #[derive(Default)]
 pub(crate) struct OpenTransaction {
+    /// The number of the worker that has opened it, and the transaction.
     latest: Mutex<Option<(u32, Shared)>>,
     closed: Notify,
 }
