@@ -1,4 +1,7 @@
 //! The earlier states of the store, in an execution that restores one of them.
+//!
+//! A restore erases the commits after its backup, while the services keep their effects. An *unaware worker* is one
+//! that continues after the start of a recovery, without having read it.
 
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Clock, MemoryStore, VirtualClock};

@@ -49,16 +49,20 @@ impl ProviderFaults {
     }
 
     pub(crate) fn has_forgotten(&self, call: Call, phase: Phase) -> bool {
-        self.forgotten.iter().any(|&(known, of, at)| (known, of) == (call, phase) && at <= Instant::now())
+        self.forgotten.iter().any(|&(known_call, known_phase, forgotten_at)| {
+            let is_same_key = known_call == call && known_phase == phase;
+            is_same_key && forgotten_at <= Instant::now()
+        })
     }
 
     pub(crate) fn stored_under(&self, key: &str, phase: Phase) -> Option<&StoredError> {
-        self.stored.iter().find(|stored| (&*stored.key, stored.phase) == (key, phase))
+        self.stored.iter().find(|stored| &*stored.key == key && stored.phase == phase)
     }
 
     /// Returns the error with which the service answers an attempt without executing it, if it does.
     ///
-    /// A conflict lasts long enough to make the engine call the step's check. For a step without a check, it would
+    /// If a retry arrives while an earlier request with its key is in progress, the service answers with a conflict.
+    /// That lasts long enough to make the engine call the step's check. For a step without a check, a conflict would
     /// have the same result as a stored error, so its retry overtakes the request in progress instead.
     pub(crate) fn rejection(&self, contract: &StepContract, phase: Phase, cx: &AttemptCx) -> Option<FailureReport> {
         let locks_key = contract.idempotency == Idempotency::ByKey && contract.verification.is_some();

@@ -1,6 +1,7 @@
 //! The ground truth of one execution: the requests that the provider saw, and the accepted actions and messages.
 //!
-//! Truthful reports and decisions are derived from it, and the invariants compare the engine's state with it.
+//! A *provider* is the remote service that a step calls. The simulated providers and operators derive truthful reports
+//! and decisions from this record, and the invariants compare the engine's state with it.
 
 use super::choice::event::Kind;
 use super::runs::RunSnapshot;
@@ -122,6 +123,7 @@ pub(crate) struct Requests {
     pub(crate) has_failed_undo: bool,
 }
 
+/// A wait or a review of a run, to which a simulated sender or operator can respond.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) enum Topic {
     Wait(CallNumber),
@@ -186,15 +188,19 @@ pub(crate) enum Generation {
     New,
 }
 
+/// The stage of a rolling deploy.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) enum Rollout {
     /// The execution has had no old workers so far.
     #[default]
     None,
+    /// Only old workers run, and the deploy is still to come.
     Before,
+    /// Only new workers run.
     Deployed,
     /// Old and new workers run, and an old one makes the next claim.
     Overlap,
+    /// Only old workers run again.
     RolledBack,
 }
 
@@ -225,32 +231,35 @@ impl Record {
 
     /// Whether a pause, a discrepancy or a deploy may currently delay runs.
     pub(crate) fn may_delay_runs(&self) -> bool {
-        !self.pauses.is_empty()
-            || self.saga_pause.is_some()
-            || !self.missing.is_empty()
-            || !self.ambiguous.is_empty()
-            || matches!(self.rollout, Rollout::Overlap | Rollout::RolledBack)
+        let has_pause = !self.pauses.is_empty() || self.saga_pause.is_some();
+        let has_discrepancy = !self.missing.is_empty() || !self.ambiguous.is_empty();
+        let is_deploy_unfinished = matches!(self.rollout, Rollout::Overlap | Rollout::RolledBack);
+        has_pause || has_discrepancy || is_deploy_unfinished
     }
 
     /// Whether a worker of this generation may claim runs of this definition at the current stage of the deploy.
     pub(crate) fn is_served_by(&self, generation: Generation, definition: &DefinitionRow) -> bool {
+        if !self.rollout.generations().contains(&generation) {
+            return false;
+        }
         let is_known_to_old = self.old_definitions.contains(definition);
-        self.rollout.generations().contains(&generation)
-            && match generation {
-                Generation::Old => is_known_to_old,
-                // An overlap can begin before the first old worker has told which sagas it has.
-                Generation::New if self.rollout == Rollout::Overlap => {
-                    !self.old_definitions.is_empty() && !is_known_to_old
-                }
-                Generation::New => true,
-            }
+        match generation {
+            Generation::Old => is_known_to_old,
+            // During an overlap, new workers leave to old ones every run that those can execute. An overlap can begin
+            // before the first old worker has told which sagas it has. Until then, new workers claim nothing.
+            Generation::New if self.rollout == Rollout::Overlap => !self.old_definitions.is_empty() && !is_known_to_old,
+            Generation::New => true,
+        }
     }
 
+    /// Whether any worker may claim this run at the current stage of the deploy.
     pub(crate) fn can_be_claimed(&self, row: &RunRow) -> bool {
         let is_paused = self.saga_pause.as_ref().is_some_and(|pause| pause.definition == row.definition);
         let is_left_to_new = row.quarantined.is_some() && self.rollout == Rollout::RolledBack;
-        let is_served = |generation: &Generation| self.is_served_by(*generation, &row.definition);
-        !is_paused && !is_left_to_new && self.rollout.generations().iter().any(is_served)
+        if is_paused || is_left_to_new {
+            return false;
+        }
+        self.rollout.generations().iter().any(|generation| self.is_served_by(*generation, &row.definition))
     }
 
     /// Hashes the parts of the record that can affect the future. Runs are hashed by position, because their IDs differ

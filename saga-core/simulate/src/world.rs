@@ -79,10 +79,20 @@ struct Ledger {
 impl Ledger {
     /// Returns the running attempt, if `text` is the ID of a record instead of a key.
     fn writer_of(&self, text: &str) -> Option<Writer> {
-        if self.requests.contains_key(text) || self.aliases.contains_key(text) || self.effects.contains_key(text) {
+        if self.is_known_key(text) || self.effects.contains_key(text) {
             return None;
         }
-        WRITER.try_with(Writer::clone).ok().filter(|writer| !writer.is_keyed || self.resources.knows(text))
+        let writer = WRITER.try_with(Writer::clone).ok()?;
+        // If the step has promised to send its key, an unknown text is a wrong key and not a new record.
+        if writer.is_keyed && !self.resources.knows(text) {
+            return None;
+        }
+        Some(writer)
+    }
+
+    /// Whether `text` is the name of a request, or another form of its key that a step has used.
+    fn is_known_key(&self, text: &str) -> bool {
+        self.requests.contains_key(text) || self.aliases.contains_key(text)
     }
 
     /// Like [`Ledger::writer_of`], and counts the request. A check must not write, so its ID stays an unknown key.
@@ -105,6 +115,7 @@ impl Ledger {
         std::iter::once(name).chain(aliases.map(|(text, _)| text.as_str()))
     }
 
+    /// Returns the name of the request if `text` is a short key or a UUID, and otherwise `text` itself.
     fn name_of<'a>(&'a self, text: &'a str) -> &'a str {
         self.aliases.get(text).map_or(text, |(name, _)| name)
     }
@@ -113,6 +124,7 @@ impl Ledger {
         self.key_forms(name).filter_map(|text| self.effects.get(text))
     }
 
+    /// Changes the effect of a request under each form of its key.
     fn change_all(&mut self, name: &str, change: impl Fn(&mut Effect)) {
         for text in self.key_forms(name).map(str::to_owned).collect::<Vec<_>>() {
             change(self.effects.entry(text).or_default());
@@ -133,6 +145,13 @@ struct Effect {
     in_flight: u32,
 }
 
+impl Effect {
+    fn revert(&mut self) {
+        self.count = 0;
+        self.reverted = true;
+    }
+}
+
 impl World {
     pub(crate) fn with(form: Option<Form>) -> World {
         World(Arc::new(Shared { form, ..Shared::default() }))
@@ -151,7 +170,9 @@ impl World {
         let mut ledger = self.0.locked();
         let (in_flight, overlapped) = ledger.attempts.entry(key.to_owned()).or_default();
         *in_flight += 1;
-        *overlapped |= *in_flight > 1;
+        if *in_flight > 1 {
+            *overlapped = true;
+        }
     }
 
     /// Records the end of an attempt. Returns `false` if it overlapped another one, as a late request can.
@@ -160,7 +181,9 @@ impl World {
         let (in_flight, overlapped) = ledger.attempts.entry(key.to_owned()).or_default();
         *in_flight = in_flight.saturating_sub(1);
         let had_no_overlap = !*overlapped;
-        *overlapped &= *in_flight > 0;
+        if *in_flight == 0 {
+            *overlapped = false;
+        }
         had_no_overlap
     }
 
@@ -181,25 +204,34 @@ impl World {
     /// unknown, first checks whether it is the short form or the UUID of a known key.
     fn entry_for(&self, text: &str) -> (MutexGuard<'_, Ledger>, String) {
         let mut ledger = self.ledger();
-        if !ledger.requests.contains_key(text) && !ledger.aliases.contains_key(text) {
-            // The function passed to `.keys(..)` may assume a long key. Pass it another form only if `text` contains
-            // that form.
-            let is_sent_as = |key: &str| {
-                if key == text {
-                    return true;
-                }
-                text.to_lowercase().contains(&key.to_lowercase()) && self.sent_as(key) == text
-            };
-            let alias = ledger.requests.iter().find_map(|(name, (key, target))| {
-                let form =
-                    [KeyForm::Short, KeyForm::Uuid].into_iter().find(|form| is_sent_as(&target.key_in(key, *form)));
-                Some((text.to_owned(), (name.clone(), form?)))
-            });
-            ledger.aliases.extend(alias);
+        if !ledger.is_known_key(text)
+            && let Some(alias) = self.find_alias(&ledger, text)
+        {
+            ledger.aliases.insert(text.to_owned(), alias);
         }
         let name = ledger.name_of(text);
-        let key = if ledger.in_any_form.contains(name) { name } else { text }.to_owned();
+        let key = if ledger.in_any_form.contains(name) { name.to_owned() } else { text.to_owned() };
         (ledger, key)
+    }
+
+    /// If `text` is the short form or the UUID of a known key, returns the name of that request, and the form.
+    fn find_alias(&self, ledger: &Ledger, text: &str) -> Option<(String, KeyForm)> {
+        let is_sent_as_text = |key: &str| {
+            if key == text {
+                return true;
+            }
+            // The function passed to `.keys(..)` may assume a long key. Pass it another form only if `text` contains
+            // that form.
+            text.to_lowercase().contains(&key.to_lowercase()) && self.sent_as(key) == text
+        };
+        for (name, (long_key, target)) in &ledger.requests {
+            for form in [KeyForm::Short, KeyForm::Uuid] {
+                if is_sent_as_text(&target.key_in(long_key, form)) {
+                    return Some((name.clone(), form));
+                }
+            }
+        }
+        None
     }
 
     /// Applies an effect at a service that deduplicates by key.
@@ -211,9 +243,11 @@ impl World {
             return ledger.resources.apply(&writer, &key);
         }
         let effect = ledger.effects.entry(key).or_default();
-        let new = effect.count == 0 && !effect.reverted;
-        effect.count += u32::from(new);
-        new
+        let is_new = effect.count == 0 && !effect.reverted;
+        if is_new {
+            effect.count = 1;
+        }
+        is_new
     }
 
     /// Applies an effect at a service that ignores keys. Each call adds another effect.
@@ -232,13 +266,13 @@ impl World {
         let (mut ledger, key) = self.entry_for(key);
         if let Some(writer) = ledger.writer_of(&key) {
             if ledger.assumed.contains(&writer.step) {
-                ledger.change_all(&writer.step, |effect| (effect.count, effect.reverted) = (0, true));
+                ledger.change_all(&writer.step, Effect::revert);
             }
             return ledger.resources.revert(&writer, &key);
         }
         let effect = ledger.effects.entry(key).or_default();
         let existed = effect.count > 0;
-        *effect = Effect { count: 0, reverted: true, ..*effect };
+        effect.revert();
         existed
     }
 
@@ -250,7 +284,10 @@ impl World {
     /// Returns how many effects exist under this key.
     pub fn times(&self, key: &str) -> u32 {
         let (ledger, key) = self.entry_for(key);
-        ledger.effects.get(&key).map_or_else(|| ledger.resources.times(&key), |effect| effect.count)
+        match ledger.effects.get(&key) {
+            Some(effect) => effect.count,
+            None => ledger.resources.times(&key),
+        }
     }
 
     /// Returns the keys under which an effect exists, and the IDs of the existing records.
@@ -280,11 +317,12 @@ impl World {
     /// requests are.
     pub fn state<T: Default + Send + Sync + 'static>(&self) -> Arc<T> {
         let mut states = self.0.states.lock().unwrap_or_else(PoisonError::into_inner);
-        states.iter().find_map(|state| state.clone().downcast().ok()).unwrap_or_else(|| {
-            let state = Arc::new(T::default());
-            states.push(state.clone());
-            state
-        })
+        if let Some(state) = states.iter().find_map(|state| state.clone().downcast::<T>().ok()) {
+            return state;
+        }
+        let state = Arc::new(T::default());
+        states.push(state.clone());
+        state
     }
 
     #[cfg(feature = "http")]
@@ -299,7 +337,9 @@ impl World {
 
     pub(crate) fn count(&self, name: &str) -> u32 {
         let ledger = self.0.locked();
-        ledger.resources.count(name).max(ledger.effects_of(name).map(|effect| effect.count).sum())
+        let by_record_id = ledger.resources.count(name);
+        let by_key: u32 = ledger.effects_of(name).map(|effect| effect.count).sum();
+        by_record_id.max(by_key)
     }
 
     /// Returns the name of the request whose key a step has sent as `text`.
@@ -307,6 +347,7 @@ impl World {
         self.0.locked().name_of(text).to_owned()
     }
 
+    /// Returns the form of the key with which the request was first sent.
     pub(crate) fn form_of(&self, name: &str) -> KeyForm {
         let ledger = self.0.locked();
         ledger.aliases.get(ledger.first_sent(name)).map_or(KeyForm::Long, |(_, form)| *form)
@@ -333,7 +374,7 @@ impl World {
     pub(crate) fn revert_any_form(&self, name: &str) {
         self.accept_any_form(name);
         self.resources(|resources| resources.undo(name));
-        self.0.locked().change_all(name, |effect| (effect.count, effect.reverted) = (0, true));
+        self.0.locked().change_all(name, Effect::revert);
     }
 
     pub(crate) fn is_in_flight(&self, key: &str) -> bool {
@@ -344,6 +385,7 @@ impl World {
         self.0.locked().effects.values().any(|effect| effect.in_flight > 0)
     }
 
+    /// Removes the effect of a request without an undo, so its key does not count as reverted.
     pub(crate) fn lose(&self, key: &str) {
         self.resources(|resources| resources.lose(key));
         self.0.locked().change_all(key, |effect| effect.count = 0);
@@ -358,17 +400,17 @@ impl World {
         ledger.assumed.insert(key.to_owned());
         let text = ledger.first_sent(key).to_owned();
         let effect = ledger.effects.entry(text).or_default();
-        effect.count = u32::from(!effect.reverted);
+        effect.count = if effect.reverted { 0 } else { 1 };
     }
 
     /// Returns a copy of the world without the effects of the requests with these names.
     pub(crate) fn without(&self, keys: &[String]) -> World {
-        let all = self.0.locked();
-        let mut effects = all.effects.clone();
-        effects.retain(|text, _| keys.iter().all(|key| key != all.name_of(text)));
-        let aliases = all.aliases.clone();
-        let in_any_form = all.in_any_form.clone();
-        let resources = all.resources.without(keys);
+        let original = self.0.locked();
+        let mut effects = original.effects.clone();
+        effects.retain(|text, _| keys.iter().all(|key| key != original.name_of(text)));
+        let aliases = original.aliases.clone();
+        let in_any_form = original.in_any_form.clone();
+        let resources = original.resources.without(keys);
         let ledger = Mutex::new(Ledger { effects, resources, aliases, in_any_form, ..Ledger::default() });
         World(Arc::new(Shared { ledger, form: self.0.form.clone(), states: self.0.states.clone() }))
     }
@@ -376,7 +418,8 @@ impl World {
     /// Returns how many requests were sent under a name that starts with `key`.
     pub(crate) fn sent(&self, key: &str) -> u32 {
         let ledger = self.0.locked();
-        ledger.sent.iter().filter(|sent| ledger.name_of(sent).starts_with(key)).count().try_into().unwrap_or(u32::MAX)
+        let count = ledger.sent.iter().filter(|sent| ledger.name_of(sent).starts_with(key)).count();
+        count.try_into().unwrap_or(u32::MAX)
     }
 
     /// Whether this key was reverted, even if it had no effect.
@@ -424,8 +467,12 @@ impl World {
         let normalized = |text: &'_ String| {
             let alias = ledger.aliases.get(text).map(|(name, form)| format!("{name} {form:?}"));
             let key = alias.as_ref().unwrap_or(text);
-            let known = runs.iter().enumerate().find_map(|(number, run)| Some((number, key.strip_prefix(&**run)?)));
-            known.map_or_else(|| (None, key.clone()), |(number, rest)| (Some(number), rest.to_owned()))
+            for (position, run) in runs.iter().enumerate() {
+                if let Some(rest) = key.strip_prefix(run.as_str()) {
+                    return (Some(position), rest.to_owned());
+                }
+            }
+            (None, key.clone())
         };
         let mut entries: Vec<_> = ledger.effects.iter().map(|(key, effect)| (normalized(key), effect)).collect();
         entries.sort_by(|left, right| left.0.cmp(&right.0));
