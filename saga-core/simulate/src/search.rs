@@ -2,6 +2,9 @@
 //!
 //! Schedules come in the order of their rank. The explored states are updated only between batches, in schedule
 //! order, so the result does not depend on the number of processors.
+//!
+//! The search starts with the happy path. Each execution adds one schedule for each affordable option that it has not
+//! taken, at each new choice point after its last deviation.
 
 use super::choice::{Budget, Choice, Schedule};
 use super::state_graph::{Next, StateGraph};
@@ -33,7 +36,7 @@ impl ExploredStates {
     /// Whether this state was explored with at least this budget.
     pub(crate) fn has(&self, state: u64, left: Budget) -> bool {
         let known = self.0.read().unwrap_or_else(PoisonError::into_inner);
-        known.get(&state).is_some_and(|before| before.iter().any(|before| before.covers(left)))
+        known.get(&state).is_some_and(|budgets| budgets.iter().any(|budget| budget.covers(left)))
     }
 
     fn add(&self, state: u64, left: Budget) {
@@ -41,11 +44,12 @@ impl ExploredStates {
     }
 }
 
+/// A schedule that waits to be executed.
 #[derive(Debug, Default)]
 pub(crate) struct Candidate {
     pub(crate) schedule: Schedule,
-    /// The schedule's last choice, and the state in which it is made.
-    new: Option<(u64, Choice)>,
+    /// The state in which the schedule makes its last choice, and that choice.
+    last_choice: Option<(u64, Choice)>,
 }
 
 #[derive(Debug, Default)]
@@ -78,6 +82,7 @@ impl Search {
         Vec::new()
     }
 
+    /// Returns the budget that remains after the candidate's own choices.
     pub(crate) fn left(&self, candidate: &Candidate) -> Budget {
         self.budget.minus(candidate.schedule.cost())
     }
@@ -95,7 +100,7 @@ impl Search {
     ) -> Result<(), E> {
         let left = self.left(candidate);
         let mut explored = pruned_at;
-        let mut path = Vec::from_iter(candidate.new);
+        let mut path = Vec::from_iter(candidate.last_choice);
         for (index, point) in visited.iter().enumerate().skip(candidate.schedule.first_new()) {
             if self.known.has(point.state, left) {
                 explored = Some(point.state);
@@ -103,23 +108,34 @@ impl Search {
             }
             self.known.add(point.state, left);
             path.push((point.state, point.taken));
-            for option in point.options.iter().filter(|option| **option != point.taken && left.covers(option.cost())) {
-                let schedule = candidate.schedule.with(index, *option);
-                let next = Candidate { schedule, new: Some((point.state, *option)) };
-                self.queue.entry(next.schedule.rank()).or_default().push_back(next);
-            }
+            self.queue_alternatives(&candidate.schedule, index, point, left);
         }
-        // Add the path to the graph. Each choice leads to the next state, and the last to an explored state or an end.
         self.first = self.first.or(path.first().map(|(state, _)| *state));
         let end = match explored {
             Some(state) => Next::State(state),
             None => Next::End(describe_end()?.unwrap_or_default()),
         };
+        self.add_path(&path, end);
+        Ok(())
+    }
+
+    /// Queues `schedule` once with each other option of the choice point at `index` that the budget `left` allows.
+    fn queue_alternatives(&mut self, schedule: &Schedule, index: usize, point: &ChoicePoint, left: Budget) {
+        for &option in &point.options {
+            if option == point.taken || !left.covers(option.cost()) {
+                continue;
+            }
+            let next = Candidate { schedule: schedule.with(index, option), last_choice: Some((point.state, option)) };
+            self.queue.entry(next.schedule.rank()).or_default().push_back(next);
+        }
+    }
+
+    /// Adds a path to the graph. Each choice leads to the next state, and the last one to `end`.
+    fn add_path(&mut self, path: &[(u64, Choice)], end: Next) {
         let successors = path.iter().skip(1).map(|(state, _)| Next::State(*state)).chain([end]);
         for (&(state, choice), next) in path.iter().zip(successors) {
             self.graph.add(state, choice, next);
         }
-        Ok(())
     }
 
     /// Returns the number of schedules that reach each end, and the number of (state, budget) pairs.

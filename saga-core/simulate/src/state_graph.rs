@@ -16,6 +16,9 @@ pub(crate) struct StateGraph(HashMap<u64, Vec<(Choice, Next)>>);
 /// The number of schedules that reach each end.
 type Ends = BTreeMap<String, usize>;
 
+/// A state, and the budget that remains when it is reached.
+type Node = (u64, Budget);
+
 impl StateGraph {
     pub(crate) fn add(&mut self, state: u64, choice: Choice, next: Next) {
         let known = self.0.entry(state).or_default();
@@ -26,15 +29,12 @@ impl StateGraph {
 
     /// Returns how many schedules from `state` reach each end within the budget, and how many states they pass.
     pub(crate) fn ends(&self, state: u64, budget: Budget) -> (Ends, usize) {
-        let mut counted: HashMap<(u64, Budget), Ends> = HashMap::new();
+        let mut counted: HashMap<Node, Ends> = HashMap::new();
         let mut entered = HashSet::new();
         let mut stack = vec![(state, budget)];
         // Iterative, because a path can be a thousand choice points deep.
         while let Some(&(state, budget)) = stack.last() {
-            let affordable =
-                self.0.get(&state).into_iter().flatten().filter(|(choice, _)| budget.covers(choice.cost()));
-            let edges: Vec<(Budget, &Next)> =
-                affordable.map(|(choice, next)| (budget.minus(choice.cost()), next)).collect();
+            let edges = self.affordable_edges(state, budget);
             // On the first visit, push the successors and come back when they are counted. Then sum their counts.
             if entered.insert((state, budget)) {
                 let successors = edges.iter().filter_map(|(left, next)| match next {
@@ -48,23 +48,40 @@ impl StateGraph {
                 }
             }
             stack.pop();
-            let mut ends = Ends::new();
-            for (left, next) in edges {
-                match next {
-                    Next::End(end) => *ends.entry(end.clone()).or_default() += 1,
-                    // A cycle is counted once.
-                    Next::State(next) => {
-                        for (end, times) in counted.get(&(*next, left)).into_iter().flatten() {
-                            let all = ends.entry(end.clone()).or_default();
-                            *all = all.saturating_add(*times);
-                        }
-                    }
-                }
-            }
+            let ends = sum_ends(&edges, &counted);
             counted.insert((state, budget), ends);
         }
         (counted.remove(&(state, budget)).unwrap_or_default(), entered.len())
     }
+
+    /// Returns the edges from `state` that the budget allows, each with the budget that remains after it.
+    fn affordable_edges(&self, state: u64, budget: Budget) -> Vec<(Budget, &Next)> {
+        let mut edges = Vec::new();
+        for (choice, next) in self.0.get(&state).into_iter().flatten() {
+            if budget.covers(choice.cost()) {
+                edges.push((budget.minus(choice.cost()), next));
+            }
+        }
+        edges
+    }
+}
+
+/// Adds up the schedules that continue along these edges.
+fn sum_ends(edges: &[(Budget, &Next)], counted: &HashMap<Node, Ends>) -> Ends {
+    let mut ends = Ends::new();
+    for &(left, next) in edges {
+        match next {
+            Next::End(end) => *ends.entry(end.clone()).or_default() += 1,
+            // An edge that closes a cycle leads to a node without a count, so a cycle is counted once.
+            Next::State(next) => {
+                for (end, times) in counted.get(&(*next, left)).into_iter().flatten() {
+                    let total = ends.entry(end.clone()).or_default();
+                    *total = total.saturating_add(*times);
+                }
+            }
+        }
+    }
+    ends
 }
 
 #[cfg(test)]

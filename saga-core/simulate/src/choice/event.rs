@@ -134,6 +134,14 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::Sweep, "sweep", 0, COUNTED),
 ];
 
+/// The entry of one kind in [`KINDS`].
+struct Properties {
+    name: &'static str,
+    /// How many numbers follow the name.
+    numbers: usize,
+    is_free: bool,
+}
+
 impl Kind {
     /// Returns the event of this kind that concerns no particular run.
     pub(crate) fn event(self) -> Event {
@@ -145,8 +153,11 @@ impl Kind {
         Event { kind: self, run: saturating_u16(run), call: 0, number: 0 }
     }
 
-    fn row(self) -> (&'static str, usize, bool) {
-        KINDS.iter().find(|row| row.0 == self).map_or(("", 0, COUNTED), |row| (row.1, row.2, row.3))
+    fn properties(self) -> Properties {
+        match KINDS.iter().find(|(kind, ..)| *kind == self) {
+            Some(&(_, name, numbers, is_free)) => Properties { name, numbers, is_free },
+            None => Properties { name: "", numbers: 0, is_free: false },
+        }
     }
 }
 
@@ -173,31 +184,37 @@ impl Event {
     }
 
     pub(crate) fn name(self) -> &'static str {
-        self.kind.row().0
+        self.kind.properties().name
     }
 
     pub(crate) fn is_free(self) -> bool {
-        self.kind.row().2
+        self.kind.properties().is_free
     }
 }
 
 impl fmt::Display for Event {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (name, numbers, _) = self.kind.row();
+        let Properties { name, numbers, .. } = self.kind.properties();
         f.write_str(name)?;
-        let mut numbers = ['-', '.', '.'].into_iter().zip([self.run, self.call, self.number]).take(numbers);
-        numbers.try_for_each(|(separator, number)| write!(f, "{separator}{number}"))
+        for (separator, number) in [('-', self.run), ('.', self.call), ('.', self.number)].into_iter().take(numbers) {
+            write!(f, "{separator}{number}")?;
+        }
+        Ok(())
     }
 }
 
 impl FromStr for Event {
     type Err = ();
     fn from_str(text: &str) -> Result<Event, ()> {
-        let numbered = text.rsplit_once('-').filter(|(_, rest)| rest.starts_with(|first: char| first.is_ascii_digit()));
-        let (name, numbers) = numbered.unwrap_or((text, ""));
+        // A name can contain hyphens too: compare `report-applied-0.2` with `direct-claims`.
+        let (name, numbers) = match text.rsplit_once('-') {
+            Some((name, rest)) if rest.starts_with(|first: char| first.is_ascii_digit()) => (name, rest),
+            _ => (text, ""),
+        };
         let numbers: Vec<u16> =
             numbers.split_terminator('.').map(str::parse).collect::<Result<_, _>>().map_err(drop)?;
-        let &(kind, ..) = KINDS.iter().find(|row| (row.1, row.2) == (name, numbers.len())).ok_or(())?;
+        let &(kind, ..) =
+            KINDS.iter().find(|&&(_, known, count, _)| known == name && count == numbers.len()).ok_or(())?;
         let [run, call, number] = [0, 1, 2].map(|index| numbers.get(index).copied().unwrap_or(0));
         Ok(Event { kind, run, call, number })
     }

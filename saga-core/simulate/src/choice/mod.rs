@@ -1,4 +1,7 @@
 //! Choices, their cost, and the text form of a schedule.
+//!
+//! A schedule such as `2=reply-lost 5=die-after` lists the choice points at which an execution leaves the happy path.
+//! Each choice has a cost in faults and events, and the search tries the schedules that fit into its [`Budget`].
 
 pub(crate) mod event;
 
@@ -137,8 +140,10 @@ impl Choice {
         }
     }
 
-    /// Whether the search tries this choice only after all schedules without such a choice. Users' tests compare the
-    /// first finding, so every choice that a release adds belongs here.
+    /// Whether the search tries this choice only after all schedules without such a choice.
+    ///
+    /// Users' tests assert on the first counterexample that the search finds. A new choice could produce an earlier
+    /// one, so every choice that a release adds belongs here.
     pub(crate) fn is_secondary(self) -> bool {
         match self {
             Choice::InProgress
@@ -218,11 +223,19 @@ impl fmt::Display for Choice {
 impl FromStr for Choice {
     type Err = String;
     fn from_str(text: &str) -> Result<Choice, String> {
-        let numbered = |prefix| text.strip_prefix(prefix).and_then(|number: &str| number.parse().ok());
-        let named = || NAMES.iter().find(|(_, name)| *name == text).map(|(choice, _)| *choice);
-        let message = numbered("post-").map(Choice::Post).or_else(|| numbered("receive-").map(Choice::Receive));
-        let choice = message.or_else(named).or_else(|| text.parse().ok().map(Choice::Event));
-        choice.ok_or_else(|| format!("`{text}` is nothing that can happen in a schedule"))
+        let numbered = |prefix| text.strip_prefix(prefix).and_then(|number: &str| number.parse::<usize>().ok());
+        if let Some(message) = numbered("post-") {
+            return Ok(Choice::Post(message));
+        }
+        if let Some(message) = numbered("receive-") {
+            return Ok(Choice::Receive(message));
+        }
+        if let Some((choice, _)) = NAMES.iter().find(|(_, name)| *name == text) {
+            return Ok(*choice);
+        }
+        text.parse::<Event>()
+            .map(Choice::Event)
+            .map_err(|()| format!("`{text}` is nothing that can happen in a schedule"))
     }
 }
 
@@ -242,7 +255,8 @@ impl Schedule {
 
     /// Returns the schedule's position in the search. Lower ranks come first.
     pub(crate) fn rank(&self) -> (bool, usize) {
-        (self.0.iter().any(|(_, choice)| choice.is_secondary()), self.cost().total())
+        let has_secondary_choice = self.0.iter().any(|(_, choice)| choice.is_secondary());
+        (has_secondary_choice, self.cost().total())
     }
 
     /// Returns the index of the first choice point after the last deviation.
