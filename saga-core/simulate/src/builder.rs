@@ -22,6 +22,7 @@ use saga_model::payload::Payload;
 use saga_store::{ManualClock, OperatorStore, StoreFuture};
 use std::fmt;
 use std::marker::PhantomData;
+use std::mem::discriminant;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -31,9 +32,12 @@ pub struct Explore<S, P = ()> {
     start: MakeStart,
     saga: PhantomData<fn() -> S>,
     environment: Environment<P>,
+    /// The registrations besides the explored saga: its children, old versions and `configure` functions.
     others: Registrations<P>,
+    /// Starts the earlier release of [`Explore::deploy_from`].
     old_start: Option<MakeStart>,
     setup: Setup,
+    /// A mistake in the calls of the builder. It is reported when the simulation runs.
     config_error: Option<String>,
 }
 
@@ -71,6 +75,7 @@ impl<S: SagaType> Explore<S> {
         self.with_environment(Box::new(move |world| Some(Arc::new(environment(world)))))
     }
 
+    /// Changes the type of the environment. Registrations are bound to that type, so any earlier one is an error.
     fn with_environment<P>(self, environment: Environment<P>) -> Explore<S, P> {
         let Explore { start, saga, others, setup, config_error, .. } = self;
         let misplaced = if setup.real_env.is_some() {
@@ -287,10 +292,13 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Earlier releases let the last choice win, so a conflict is a warning and not an error.
+    /// Sets how the run is started. If the test has already chosen another kind of starter, the last one wins.
+    ///
+    /// Earlier releases accepted that conflict, so it is a warning and not an error.
     fn start_by(&mut self, starter: Starter) {
-        let kind = std::mem::discriminant::<Starter>;
-        if ![kind(&Starter::Worker), kind(&starter)].contains(&kind(&self.setup.starter)) {
+        let is_default = matches!(self.setup.starter, Starter::Worker);
+        let is_same_kind = discriminant(&self.setup.starter) == discriminant(&starter);
+        if !is_default && !is_same_kind {
             let warning = "warning: `.on_a_schedule(..)` cannot be combined with `.in_a_transaction()` or `.after(..)`, \
                            so only the last of them is simulated; use one simulation for each\n";
             // `eprintln!` would be captured, and discarded if the test passes.
@@ -451,14 +459,14 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
         if let Some(config_error) = &self.config_error {
             panic!("{config_error}");
         }
-        let sent = |name: &&str| self.setup.messages.iter().any(|message| message.name == *name);
-        if let Some(name) = S::DEFINITION.signals().iter().find(|name| !sent(name)) {
+        let is_sent = |name: &&str| self.setup.messages.iter().any(|message| message.name == *name);
+        if let Some(name) = S::DEFINITION.signals().iter().find(|name| !is_sent(name)) {
             panic!(
                 "the saga waits for `{name}`, but this test never sends one, so the code after that wait is not \
                  tested: add `.signal(..)`"
             );
         }
-        // A closure would not report the caller's location.
+        // A panic in the closure of `unwrap_or_else` would not report the caller's location.
         match self.run() {
             Ok(summary) => summary,
             Err(counterexample) => panic!("{counterexample}"),

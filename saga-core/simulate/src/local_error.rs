@@ -1,6 +1,8 @@
-//! A step that fails locally after its request. No error can be injected into the user's own code, so this step stands
-//! in for the end of the attempt. The engine classifies its error as in production, and knows of the request only if it
-//! saw the real one.
+//! The fault `local-error`: a step's request takes effect, and the step then fails locally, as with a pool timeout.
+//!
+//! The simulator cannot inject an error into the user's own code. It therefore lets the real attempt finish, and then
+//! runs a stand-in step that only fails. The engine classifies that error as in production, and knows of the request
+//! only if it saw the real one.
 
 use saga_engine::authoring::step_table::{AttemptInput, AttemptResult, bind_step};
 use saga_engine::authoring::{

@@ -16,7 +16,7 @@ use std::time::Duration;
 /// Returns the faults that this attempt can have. The model of a step saves no checkpoints.
 pub(crate) fn faults(phase: Phase, cx: &AttemptCx, is_model: bool) -> impl Iterator<Item = Choice> {
     let saves_checkpoints = phase == Phase::Forward && cx.reporter.has_checkpoints && !is_model;
-    let stall = cx.reporter.heartbeat.map(|_| Choice::Stall);
+    let stall = if cx.reporter.heartbeat.is_some() { Some(Choice::Stall) } else { None };
     let death = if saves_checkpoints { Some(Choice::DieAfterCheckpoint) } else { None };
     death.into_iter().chain(stall)
 }
@@ -49,7 +49,8 @@ pub(crate) async fn run(reporter: Arc<Reporter>, attempt: impl Future<Output = A
     }
 }
 
-/// Makes the coming stop of the worker the end of a `run_due`, in which the call's attempt had the whole budget.
+/// Makes the worker's coming stop look like the end of the time budget of a `run_due`, all of which the call's attempt
+/// has used. [`check_stop`] then checks how the engine records that attempt.
 pub(crate) async fn use_up_budget(context: &Context, worker: u32, call: Call) {
     let Ok(length) = context.with_run(call.0, |run| run.length).await else { return };
     if let Some(engine) = context.workers().get(worker as usize - 1) {

@@ -19,10 +19,10 @@ pub(crate) fn function_name(step: &str, phase: Phase) -> String {
 /// Returns the definitions of a saga and all its descendants, by name.
 pub(crate) fn definitions_of(definition: &'static Definition) -> HashMap<&'static str, &'static Definition> {
     let mut known = HashMap::new();
-    let mut new = vec![definition];
-    while let Some(definition) = new.pop() {
+    let mut pending = vec![definition];
+    while let Some(definition) = pending.pop() {
         if known.insert(definition.name, definition).is_none() {
-            new.extend(definition.children());
+            pending.extend(definition.children());
         }
     }
     known

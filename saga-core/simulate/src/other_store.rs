@@ -42,14 +42,18 @@ fn run_to_end(runtime: &Handle, task: Pin<Box<dyn Future<Output = ()> + Send>>) 
         task.await;
         drop(is_running);
     });
+    // Nothing can be sent on this channel, so `recv` returns when the task drops `is_running`.
     let Err(_disconnected) = ended.recv();
 }
 
+/// Wraps a store so that each request has completed by the time that its future is returned.
 struct Blocking {
     /// `None` only during `drop`.
     store: Option<Arc<dyn OperatorStore>>,
     runtime: Handle,
+    /// The simulator's clock.
     time: VirtualClock,
+    /// The database's clock, which is set to `time` before each request.
     clock: ManualClock,
 }
 
@@ -59,8 +63,11 @@ impl Blocking {
         request: impl FnOnce(Arc<dyn OperatorStore>) -> F,
     ) -> StoreFuture<'_, T> {
         self.clock.set(self.time.reading());
-        let store = self.store.clone().ok_or_else(|| missing("connection"));
-        Box::pin(std::future::ready(store.and_then(|store| wait_for(&self.runtime, request(store)))))
+        let result = match self.store.clone() {
+            Some(store) => wait_for(&self.runtime, request(store)),
+            None => Err(missing("connection")),
+        };
+        Box::pin(std::future::ready(result))
     }
 
     /// Like [`Blocking::call`], for a request that borrows the store.

@@ -23,8 +23,8 @@ impl<P: Send + Sync + 'static> Registration<P> {
         Registration { register: EngineBuilder::saga::<S>, definition: definition_of::<S>(), is_kept: false }
     }
 
-    fn is(&self, saga: &Declarations) -> bool {
-        (self.definition.name, self.definition.version) == (saga.definition.name, saga.definition.version)
+    fn matches(&self, saga: &Declarations) -> bool {
+        self.definition.name == saga.definition.name && self.definition.version == saga.definition.version
     }
 }
 
@@ -52,16 +52,27 @@ impl<P: Send + Sync + 'static> Registrations<P> {
         }
     }
 
-    pub(crate) fn new_worker(&self, builder: EngineBuilder<P>) -> EngineBuilder<P> {
-        let builder = self.configured.iter().fold(builder, |builder, configure| configure(builder));
+    pub(crate) fn new_worker(&self, mut builder: EngineBuilder<P>) -> EngineBuilder<P> {
+        for configure in &self.configured {
+            builder = configure(builder);
+        }
         let kept = self.old.iter().filter(|old| old.is_kept);
-        self.new.iter().chain(kept).fold(builder, |builder, saga| (saga.register)(builder))
+        for saga in self.new.iter().chain(kept) {
+            builder = (saga.register)(builder);
+        }
+        builder
     }
 
+    /// Configures a worker like a new one, and then replaces each saga that has an old version with that version.
     pub(crate) fn old_worker(&self, builder: EngineBuilder<P>) -> EngineBuilder<()> {
-        let replaced = self.old.iter().map(|old| old.definition.name);
-        let builder = replaced.fold(self.new_worker(builder), EngineBuilder::without_saga);
-        self.old.iter().fold(builder, |builder, saga| (saga.register)(builder)).before_deploy()
+        let mut builder = self.new_worker(builder);
+        for old in &self.old {
+            builder = builder.without_saga(old.definition.name);
+        }
+        for old in &self.old {
+            builder = (old.register)(builder);
+        }
+        builder.before_deploy()
     }
 
     /// Returns the sagas of new workers, starting with the explored one, and their default retry policies.
@@ -74,7 +85,8 @@ impl<P: Send + Sync + 'static> Registrations<P> {
         if self.old.is_empty() {
             return Vec::new();
         }
-        self.related(self.old_worker(EngineBuilder::unbound()).declarations().0, &self.old)
+        let (sagas, _) = self.old_worker(EngineBuilder::unbound()).declarations();
+        self.related(sagas, &self.old)
     }
 
     /// Keeps the sagas that the test names and their descendants, with `first` at the front. An application's
@@ -89,7 +101,7 @@ impl<P: Send + Sync + 'static> Registrations<P> {
             }
         }
         sagas.retain(|saga| names.contains(saga.definition.name));
-        let position = |saga: &Declarations| first.iter().position(|named| named.is(saga)).unwrap_or(usize::MAX);
+        let position = |saga: &Declarations| first.iter().position(|named| named.matches(saga)).unwrap_or(usize::MAX);
         sagas.sort_by_key(|saga| (position(saga), Reverse(saga.definition.version)));
         sagas
     }

@@ -47,7 +47,8 @@ pub struct Summary {
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let rate = (self.played + self.played_with_free_fault) as f64 / self.took.as_secs_f64().max(1e-9);
-        let (Summary { schedules, played, states, .. }, ends) = (self, self.ends.len());
+        let Summary { schedules, played, states, .. } = self;
+        let ends = self.ends.len();
         writeln!(
             f,
             "{schedules} schedules, {played} of them played at {rate:.0} a second, {states} states, {ends} ends"

@@ -67,7 +67,8 @@ impl SagaSet {
         old_start: Option<MakeStart>,
     ) -> SagaSet {
         sagas.keep_old_versions();
-        let ((declarations, retries), old_declarations) = (sagas.new_declarations(), sagas.old_declarations());
+        let (declarations, retries) = sagas.new_declarations();
+        let old_declarations = sagas.old_declarations();
         let build_worker: BuildWorker = Box::new(move |number, generation, store, world, wrap| {
             let builder = EngineBuilder::sharing(store, environment(world));
             match generation {
@@ -144,6 +145,7 @@ impl SagaSet {
     /// Returns the state that the explored run has published with `publish_state`. Fails if awaiting its handle fails.
     pub(crate) async fn read(&self, client: &Client) -> Result<Option<serde_json::Value>, ClientError> {
         let Some(handle) = client.untyped_find(self.definition(), "", KEY).await? else { return Ok(None) };
+        // The zero timeout reads the outcome only if it is already there.
         if let Ok(ended) = tokio::time::timeout(Duration::ZERO, handle.completion_or_review()).await
             && let Ok(completion) = ended?
         {

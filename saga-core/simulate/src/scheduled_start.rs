@@ -11,6 +11,7 @@ use saga_model::schedule::{Cron, Overlap, Repeated, Skipped};
 use saga_store::{ScheduleRow, ScheduleStore, ScheduleWrite, StoreError, StoreFuture};
 use std::time::Duration;
 
+/// Declares a cron schedule that fires each minute for the next two minutes.
 pub(crate) async fn declare(context: &Context, overlap: Overlap) -> Result<(), String> {
     let each_minute = Cron::checked("* * * * *", "UTC", Skipped::Skip, Repeated::First);
     let client = Client::new(context.store.clone());
@@ -28,12 +29,13 @@ pub(crate) fn check(first: &End, overlap: Overlap) -> Option<String> {
     let later: Vec<&End> =
         first.children.iter().filter(|end| end.run.saga == first.run.saga && end.run.turn == 1).collect();
     let is_open_at = |at: Timestamp| !first.state.is_terminal() || first.run.updated > at;
+    let has_next_turn = first.run.next_turn.is_some();
     let message = match (later.as_slice(), overlap) {
         ([_], Overlap::SideBySide) => return None,
         ([second], _) if !is_open_at(second.run.started) => return None,
         ([_], _) => "two runs of the schedule were open at once",
-        ([], Overlap::Wait) if !first.state.is_terminal() || first.run.next_turn.is_some() => return None,
-        ([], Overlap::Skip) if is_open_at(first.run.started) || first.run.next_turn.is_some() => return None,
+        ([], Overlap::Wait) if !first.state.is_terminal() || has_next_turn => return None,
+        ([], Overlap::Skip) if is_open_at(first.run.started) || has_next_turn => return None,
         ([], _) => "a scheduled time got no run",
         _ => "a scheduled time got two runs",
     };
@@ -63,7 +65,8 @@ impl ScheduleStore for SimulatedStore {
 
     fn write_schedule(&self, write: ScheduleWrite) -> StoreFuture<'_, bool> {
         Box::pin(async move {
-            let (Context { chooser, lease, .. }, store) = (&*self.context, self.schedule_store()?);
+            let Context { chooser, lease, .. } = &*self.context;
+            let store = self.schedule_store()?;
             chooser.gate(self.worker).await;
             let label = format!("worker {} commits the schedule and {} runs", self.worker, write.starts.len());
             let options = vec![
@@ -84,8 +87,10 @@ impl ScheduleStore for SimulatedStore {
                 chooser.freeze(self.worker, *lease / 2, write.starts.len() as u64);
                 chooser.gate(self.worker).await;
             }
-            let is_written =
-                !matches!(choice, Choice::DieBefore | Choice::StoreFails) && store.write_schedule(write).await?;
+            let is_written = match choice {
+                Choice::DieBefore | Choice::StoreFails => false,
+                _ => store.write_schedule(write).await?,
+            };
             if is_written {
                 self.context.change();
             }

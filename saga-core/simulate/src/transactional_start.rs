@@ -16,10 +16,11 @@ pub(crate) async fn start_in_a_transaction(context: &Context, delay: Option<Dura
     for attempt in 1.. {
         let label = format!("the caller commits the start and {extra}, attempt {attempt}");
         let choice = context.choose(None, label, vec![Choice::Go, Choice::DieBefore, Choice::ReplyLost]).await;
-        if matches!(choice, Some(Choice::Go | Choice::ReplyLost)) {
+        let Some(choice) = choice else { break };
+        if matches!(choice, Choice::Go | Choice::ReplyLost) {
             commit(context, delay, extra).await?;
         }
-        if matches!(choice, Some(Choice::Go) | None) {
+        if choice == Choice::Go {
             break;
         }
     }

@@ -90,6 +90,7 @@ impl<S: SagaType + RunsOn<P>, P: Send + Sync + 'static> Explore<S, P> {
     }
 }
 
+/// Runs `work` without blocking the current runtime, and passes its panic on to the caller.
 async fn on_another_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     let (sender, result) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || drop(sender.send(catch_unwind(AssertUnwindSafe(work)))));
@@ -104,9 +105,10 @@ async fn on_another_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 
 pub(super) fn config_error(setup: &Setup) -> Option<&'static str> {
     if setup.real_env.is_none() {
         let message = "`.expect_failure(..)` needs `.real_environment(..)`: elsewhere, assert the end in `.check(..)`";
-        return setup.expected_failure.as_ref().map(|_| message);
+        return if setup.expected_failure.is_some() { Some(message) } else { None };
     }
-    if setup.events.is_some() || setup.has_restores || setup.other_store.is_some() {
+    let changes_effects_itself = setup.events.is_some() || setup.has_restores;
+    if changes_effects_itself || setup.other_store.is_some() {
         return Some(
             "`.real_environment(..)` cannot be combined with events, deploys or restores, which change effects without \
              running your code: test those in a second simulation with `.environment(..)`",
@@ -118,7 +120,8 @@ pub(super) fn config_error(setup: &Setup) -> Option<&'static str> {
              client the URL from `network.proxy(..)`",
         );
     }
-    let blocks_runtime = Handle::try_current().is_ok_and(|test| test.runtime_flavor() == RuntimeFlavor::CurrentThread);
+    let blocks_runtime =
+        Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::CurrentThread);
     if !blocks_runtime {
         return None;
     }
