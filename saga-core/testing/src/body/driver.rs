@@ -1,8 +1,12 @@
 //! Drives a body with the engine's decision function, in virtual time. Stubs take the place of steps and children.
+//!
+//! A stubbed part appears in the journal as a sleep of the stub's delay. When that sleep ends, the driver calls the
+//! stub. The steps that the stub claims to have completed are *made up*: they are journaled, but never sent.
 
 use super::inputs::{NOT_A_CALL, RawInput, Reply, Respond, describe, split};
 use super::part::{MadeUp, StubbedPart};
 use super::real_steps::RealSteps;
+use super::record::Record;
 use super::target::Target;
 use crate::duration_text;
 use saga_engine::runtime::body::Body;
@@ -17,7 +21,6 @@ use saga_model::journal::{By, CallState, ChildReport, Entry, Look, Phase, Run, R
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use std::any::TypeId;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 use uuid::Uuid;
@@ -33,28 +36,7 @@ pub(super) struct Stub<'a> {
     pub(super) is_used: bool,
 }
 
-/// One line of the test's list of calls.
-#[derive(Debug)]
-pub(super) struct Line {
-    pub(super) text: String,
-    /// The call and its inputs, if the line is a step, a child, a detached start or a next turn.
-    pub(super) call: Option<(String, Vec<RawInput>)>,
-}
-
-/// Everything that a test can inspect besides the outcome.
-#[derive(Debug, Default)]
-pub(super) struct Record {
-    pub(super) lines: Vec<Line>,
-    /// The types of the steps and children that the body has called, by name.
-    pub(super) called: BTreeMap<&'static str, Target>,
-    pub(super) undone: Vec<String>,
-    /// The sagas that would start as independent runs.
-    started: Vec<String>,
-    pub(super) shown: Vec<Payload>,
-    /// The answers to requests, each with the name of its request.
-    pub(super) answers: Vec<(String, Payload)>,
-}
-
+/// Something that is due at a point in virtual time.
 enum Event {
     Message(Command),
     AttemptEnd { start: AttemptStart, started: Timestamp, outcome: AuthoredOutcome, checkpoint: Option<Payload> },
@@ -74,8 +56,11 @@ pub(super) struct Driver<'a> {
     /// The future events, in the order in which they were scheduled.
     events: Vec<(Timestamp, Event)>,
     inbox: Vec<Item>,
+    /// The time at which each item of `inbox` arrived.
     arrived: Vec<Timestamp>,
+    /// The number of the latest inbox item.
     last_item: u64,
+    /// Counts the UUIDs that the run has used, so that they are the same in every execution.
     last_id: u128,
     pub(super) record: Record,
 }
@@ -100,6 +85,7 @@ impl Turn {
         self.body.exchange().with_part_stubs(|stubs| stubs.calls.get(&call).copied())
     }
 
+    /// Returns the type of the step or child that the body is requesting with this call.
     fn target_of(&self, call: CallNumber) -> Option<Target> {
         let BodyState::Pending(requests) = &self.body.state else { return None };
         let RequestKind::Step { name, inputs } = &requests.get(call)?.kind else { return None };
@@ -109,7 +95,8 @@ impl Turn {
     /// Journals the made-up steps that are next. The decision function would reject those that require private steps.
     fn journal_made_up(&mut self, now: Timestamp) -> Result<(), String> {
         for &(call, contract, ref output) in &self.made_up {
-            if call.0 as usize != self.run.calls.len() || self.run.phase != RunPhase::Forward {
+            let is_next_call = call.0 as usize == self.run.calls.len();
+            if !is_next_call || self.run.phase != RunPhase::Forward {
                 continue;
             }
             let intent = Entry::StepIntended {
@@ -163,33 +150,7 @@ impl<'a> Driver<'a> {
 
     /// Runs one turn until it ends or opens a review. Returns its run, and the inputs of the next turn if there is one.
     pub(super) fn run_turn(&mut self, version: u32, inputs: Payload) -> Result<(Run, Option<Payload>), String> {
-        let started = Entry::Started {
-            saga: self.definition.name.to_owned(),
-            version,
-            fingerprint: self.definition.fingerprint(),
-            tenant: String::new(),
-            inputs: inputs.clone(),
-            deadline: self.definition.deadline,
-            parent: None,
-        };
-        let run = Run::begin(RunId::fresh(), &started, self.now).map_err(|error| error.to_string())?;
-        let body = (self.build)(run.id, inputs);
-        body.set_history(&run);
-        if let Some(versions) = self.part_versions.take() {
-            body.set_part_versions(versions);
-        }
-        let parts = self.stubs.iter().filter(|stub| matches!(stub.respond, Respond::Part(_)));
-        let delays = parts.map(|stub| (stub.target.id, stub.delay)).collect();
-        body.exchange().stub_parts(PartStubs { delays, ..PartStubs::default() });
-        let mut turn = Turn {
-            run,
-            body,
-            due: Vec::new(),
-            lines: Vec::new(),
-            received: Vec::new(),
-            made_up: Vec::new(),
-            next_inputs: None,
-        };
+        let mut turn = self.begin_turn(version, inputs)?;
         self.deliver(&mut turn)?;
         for _ in 0..MAX_DECISIONS {
             turn.journal_made_up(self.now)?;
@@ -214,6 +175,37 @@ impl<'a> Driver<'a> {
             }
         }
         Err("the body does not end".to_owned())
+    }
+
+    /// Starts a run and builds its body.
+    fn begin_turn(&mut self, version: u32, inputs: Payload) -> Result<Turn, String> {
+        let started = Entry::Started {
+            saga: self.definition.name.to_owned(),
+            version,
+            fingerprint: self.definition.fingerprint(),
+            tenant: String::new(),
+            inputs: inputs.clone(),
+            deadline: self.definition.deadline,
+            parent: None,
+        };
+        let run = Run::begin(RunId::fresh(), &started, self.now).map_err(|error| error.to_string())?;
+        let body = (self.build)(run.id, inputs);
+        body.set_history(&run);
+        if let Some(versions) = self.part_versions.take() {
+            body.set_part_versions(versions);
+        }
+        let parts = self.stubs.iter().filter(|stub| matches!(stub.respond, Respond::Part(_)));
+        let delays = parts.map(|stub| (stub.target.id, stub.delay)).collect();
+        body.exchange().stub_parts(PartStubs { delays, ..PartStubs::default() });
+        Ok(Turn {
+            run,
+            body,
+            due: Vec::new(),
+            lines: Vec::new(),
+            received: Vec::new(),
+            made_up: Vec::new(),
+            next_inputs: None,
+        })
     }
 
     fn decide(&self, turn: &Turn) -> Next {
@@ -246,11 +238,14 @@ impl<'a> Driver<'a> {
         for start in std::mem::take(&mut turn.due) {
             self.send(turn, start)?;
         }
-        let next = self.events.iter().map(|(at, _)| *at).chain(until).min();
-        self.now = self.now.max(next.ok_or_else(|| endless_wait(&turn.run))?);
+        let Some(next) = self.events.iter().map(|(at, _)| *at).chain(until).min() else {
+            return Err(endless_wait(&turn.run));
+        };
+        self.now = self.now.max(next);
         self.deliver(turn)
     }
 
+    /// Handles the events that are due.
     fn deliver(&mut self, turn: &mut Turn) -> Result<(), String> {
         let now = self.now;
         for (_, event) in self.events.extract_if(.., |(at, _)| *at <= now).collect::<Vec<_>>() {
@@ -278,12 +273,15 @@ impl<'a> Driver<'a> {
         contract.ok_or_else(|| format!("call {call} is not a step"))
     }
 
+    /// Makes an attempt with a stub or the real step, and schedules its end.
     fn send(&mut self, turn: &Turn, start: AttemptStart) -> Result<(), String> {
         let run = &turn.run;
         let StepContract { name, timeout, .. } = *self.contract(run, start.call)?;
+        // The stub of a step also keeps its real check and undo from running.
         let replaces =
             |stub: &Stub<'_>| stub.target.name == Some(name) && [Phase::Forward, start.phase].contains(&stub.phase);
-        let is_stubbed = self.stubs.iter().any(replaces) || turn.made_up.iter().any(|(call, ..)| *call == start.call);
+        let is_made_up = turn.made_up.iter().any(|(call, ..)| *call == start.call);
+        let is_stubbed = self.stubs.iter().any(replaces) || is_made_up;
         let mut checkpoint = None;
         let (outcome, delay) = match start.phase {
             _ if !is_stubbed && let Some(steps) = &self.real_steps => {
@@ -309,21 +307,25 @@ impl<'a> Driver<'a> {
         let (name, inputs) = inputs_of(run, call)?;
         let Some(stub) = self.stubs.iter_mut().find(|stub| stub.target.name == Some(name) && stub.phase == phase)
         else {
-            let function = self.record.called.get(name).map_or(name, |called| called.function());
-            let is_child = self.definition.child(name).is_some();
-            let alternative = if is_child { "" } else { ", or run it with `.environment(..)`" };
-            let call = describe(name, &inputs);
-            return Err(match phase {
-                Phase::Check => {
-                    format!("the outcome of {call} is unknown, and its check has no stub: add `.check({function}, ..)`")
-                }
-                _ => format!("the body calls {call}, which has no stub: add `.stub({function}, ..)`{alternative}"),
-            });
+            return Err(self.explain_missing_stub(name, &inputs, phase));
         };
         stub.is_used = true;
         let Respond::Call(respond) = &mut stub.respond else { return Err(NOT_A_CALL.to_owned()) };
         let reply = respond(&inputs).map_err(|error| format!("the stub of `{name}` cannot be used: {error}"))?;
         Ok((reply, stub.delay))
+    }
+
+    fn explain_missing_stub(&self, name: &str, inputs: &[RawInput], phase: Phase) -> String {
+        let function = self.record.called.get(name).map_or(name, |called| called.function());
+        let is_child = self.definition.child(name).is_some();
+        let alternative = if is_child { "" } else { ", or run it with `.environment(..)`" };
+        let call = describe(name, inputs);
+        match phase {
+            Phase::Check => {
+                format!("the outcome of {call} is unknown, and its check has no stub: add `.check({function}, ..)`")
+            }
+            _ => format!("the body calls {call}, which has no stub: add `.stub({function}, ..)`{alternative}"),
+        }
     }
 
     /// If `call` stands for a stubbed part, calls the stub and leaves its result for the body's next poll.
@@ -363,6 +365,7 @@ impl<'a> Driver<'a> {
         entries.iter().try_for_each(|entry| self.write(turn, entry))
     }
 
+    /// Applies an entry to the run, and does what the engine would do after committing it.
     fn write(&mut self, turn: &mut Turn, entry: &Entry) -> Result<(), String> {
         turn.run.apply(entry, self.now).map_err(|error| error.to_string())?;
         self.log(turn, entry)?;
@@ -372,21 +375,8 @@ impl<'a> Driver<'a> {
         }
         turn.due.extend(to_perform(entry));
         match entry {
-            Entry::StepIntended { call, child: Some(_), .. } => {
-                self.last_id += 1;
-                let (Reply::Child(report), delay) = self.call_stub(&turn.run, *call, Phase::Forward)? else {
-                    return Err("a child has the stub of a step with the same name".to_owned());
-                };
-                self.events
-                    .push((self.now.plus(delay), Event::Message(Command::ChildReported { call: *call, report })));
-            }
-            Entry::ChildRecalled { call } => {
-                self.events.retain(|(_, event)| {
-                    !matches!(event, Event::Message(Command::ChildReported { call: child, .. }) if child == call)
-                });
-                let report = ChildReport::Cancelled { why: "its parent recalled it".to_owned() };
-                self.post(Command::ChildReported { call: *call, report });
-            }
+            Entry::StepIntended { call, child: Some(_), .. } => self.start_child(&turn.run, *call)?,
+            Entry::ChildRecalled { call } => self.recall_child(*call),
             Entry::BranchesLost { lost, .. } => self.withdraw(turn, lost)?,
             Entry::ValueDrawn { .. } | Entry::Detached { .. } => self.last_id += 1,
             Entry::BeganAgain { inputs, .. } => turn.next_inputs = Some(inputs.clone()),
@@ -395,24 +385,47 @@ impl<'a> Driver<'a> {
         Ok(())
     }
 
+    /// Calls the stub of a child, and schedules its report.
+    fn start_child(&mut self, run: &Run, call: CallNumber) -> Result<(), String> {
+        self.last_id += 1;
+        let (Reply::Child(report), delay) = self.call_stub(run, call, Phase::Forward)? else {
+            return Err("a child has the stub of a step with the same name".to_owned());
+        };
+        self.events.push((self.now.plus(delay), Event::Message(Command::ChildReported { call, report })));
+        Ok(())
+    }
+
+    /// Drops the scheduled report of a child, and reports at once that it is cancelled.
+    fn recall_child(&mut self, call: CallNumber) {
+        self.events.retain(
+            |(_, event)| !matches!(event, Event::Message(Command::ChildReported { call: child, .. }) if *child == call),
+        );
+        let report = ChildReport::Cancelled { why: "its parent recalled it".to_owned() };
+        self.post(Command::ChildReported { call, report });
+    }
+
     /// Drops the unsent attempts of the branches that have lost, as the engine does.
     fn withdraw(&mut self, turn: &mut Turn, lost: &[CallNumber]) -> Result<(), String> {
         let is_lost = |start: &mut AttemptStart| start.phase == Phase::Forward && lost.contains(&start.call);
         for start in turn.due.extract_if(.., is_lost).collect::<Vec<_>>() {
-            if start.attempt == 1
-                && let Some(&(_, index)) = turn.lines.iter().find(|(call, _)| *call == start.call)
-            {
-                self.record.lines.remove(index);
-                for (_, line) in &mut turn.lines {
-                    if *line > index {
-                        *line -= 1;
-                    }
-                }
+            if start.attempt == 1 {
+                self.remove_line(turn, start.call);
             }
             let report = Code::NotSent.report(Class::Transient, "another branch was first");
             self.end_attempt(turn, start, self.now, Outcome::Deferred(report, None, Duration::ZERO).into())?;
         }
         Ok(())
+    }
+
+    /// Removes a step that was never sent from the test's list of calls.
+    fn remove_line(&mut self, turn: &mut Turn, call: CallNumber) {
+        let Some(&(_, index)) = turn.lines.iter().find(|(listed, _)| *listed == call) else { return };
+        self.record.lines.remove(index);
+        for (_, line) in &mut turn.lines {
+            if *line > index {
+                *line -= 1;
+            }
+        }
     }
 
     /// Adds to the record what the entry means for the test.
@@ -445,6 +458,7 @@ impl<'a> Driver<'a> {
             Entry::AttemptStarted { call, phase: Phase::Undo, .. } | Entry::ChildRecalled { call } => {
                 let (name, inputs) = inputs_of(run, *call)?;
                 record.add(format!("undo {}", describe(name, &inputs)));
+                // An undo after a check that found nothing is only a precaution, so it does not count as undone.
                 let is_absent = |step: &StepState| step.output().is_none() && step.check.look == Some(Look::NotApplied);
                 if !run.step(*call).is_some_and(is_absent) {
                     record.undone.push(name.to_owned());
@@ -465,8 +479,9 @@ impl<'a> Driver<'a> {
             },
             Entry::StateShown { state, .. } => record.shown.push(state.clone()),
             Entry::RequestAnswered { request, answer, .. } => {
-                let name = turn.received.iter().find(|(call, _)| call == request).map(|(_, name)| name.clone());
-                record.answers.extend(name.map(|name| (name, answer.clone())));
+                if let Some((_, name)) = turn.received.iter().find(|(call, _)| call == request) {
+                    record.answers.push((name.clone(), answer.clone()));
+                }
             }
             _ => {}
         }
@@ -501,23 +516,6 @@ impl<'a> Driver<'a> {
             }
             _ => format!("`{name}` has a stub, but was never called"),
         }
-    }
-}
-
-impl Record {
-    fn add(&mut self, text: String) {
-        self.lines.push(Line { text, call: None });
-    }
-
-    fn add_call(&mut self, prefix: &str, name: &str, inputs: Vec<RawInput>) {
-        let text = format!("{prefix}{}", describe(name, &inputs));
-        self.lines.push(Line { text, call: Some((name.to_owned(), inputs)) });
-    }
-
-    pub(super) fn add_start(&mut self, prefix: &str, run: &Run, saga: &str, inputs: &Payload) -> Result<(), String> {
-        self.started.push(saga.to_owned());
-        self.add_call(prefix, saga, split(run.id, inputs, &[])?);
-        Ok(())
     }
 }
 

@@ -56,6 +56,7 @@ pub(super) fn split(
         }
     }
 
+    // Evidence is serialized as a reference to the call of its step, such as `{"done":1}`.
     #[derive(Deserialize)]
     #[serde(deny_unknown_fields)]
     struct Reference {
@@ -103,9 +104,13 @@ pub struct Borrowed<Form>(PhantomData<Form>);
 impl<T: Deserialize<'static>> StubInput<Value> for T {
     fn read(input: &RawInput) -> Result<T, String> {
         let json: &'static str = input.json.clone().leak();
+        if let Ok(value) = serde_json::from_str::<T>(json) {
+            return Ok(value);
+        }
         // A `&str` cannot borrow from JSON text that has escapes, but it can borrow from the parsed value.
-        let parsed = |_| T::deserialize(&*Box::leak(Box::new(serde_json::from_str::<serde_json::Value>(json)?)));
-        serde_json::from_str(json).or_else(parsed).map_err(|error| error.to_string())
+        let parsed: serde_json::Value = serde_json::from_str(json).map_err(|error| error.to_string())?;
+        let parsed: &'static serde_json::Value = Box::leak(Box::new(parsed));
+        T::deserialize(parsed).map_err(|error| error.to_string())
     }
 }
 
@@ -195,6 +200,8 @@ pub trait Callable<Signature> {
     }
 }
 
+// Implements `Callable` for the functions of steps, sagas and parts, once for each list of inputs. Each input has two
+// type parameters: its type, and its form for `StubInput`.
 macro_rules! callable {
     ($(($($Input:ident $Form:ident),*))*) => {$(
         callable!(@impl Step, S::CONTRACT.name, step_reply, Call<'static, S>, $($Input $Form),*;

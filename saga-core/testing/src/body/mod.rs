@@ -5,6 +5,7 @@ mod inputs;
 mod outcome;
 mod part;
 mod real_steps;
+mod record;
 mod target;
 
 pub use inputs::{Callable, StubInput};
@@ -262,10 +263,7 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
             (Ok(outcome), unused) => format!("{}; {}", unused.join("; "), describe_end(&outcome)),
             (Err(problem), _) => problem,
         };
-        let lines = &driver.record.lines;
-        let last = lines[lines.len().saturating_sub(MAX_LISTED_CALLS)..].iter();
-        let calls: Vec<_> = last.map(|line| line.text.as_str()).collect();
-        let calls = if calls.is_empty() { "none".to_owned() } else { calls.join("\n  ") };
+        let calls = list_last_calls(&driver);
         fail(format_args!("the test of `{}` failed: {problem}\nthe last calls:\n  {calls}", S::DEFINITION.name))
     }
 
@@ -294,11 +292,19 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
         BodyTest { last: Some(Added::Message), ..self }
     }
 
+    /// Keeps the first mistake in the configuration, which [`BodyTest::run`] reports.
     fn reject(&mut self, mistake: String) {
         if self.inputs.is_ok() {
             self.inputs = Err(mistake);
         }
     }
+}
+
+fn list_last_calls(driver: &Driver<'_>) -> String {
+    let lines = &driver.record.lines;
+    let first_listed = lines.len().saturating_sub(MAX_LISTED_CALLS);
+    let calls: Vec<_> = lines[first_listed..].iter().map(|line| line.text.as_str()).collect();
+    if calls.is_empty() { "none".to_owned() } else { calls.join("\n  ") }
 }
 
 fn describe_end<T>(outcome: &BodyOutcome<T, impl fmt::Display>) -> String {
@@ -317,7 +323,11 @@ type OutcomeOf<S> = Result<BodyOutcome<<S as SagaType>::Output, <S as SagaType>:
 fn run_turns<S: SagaType>(driver: &mut Driver<'_>, mut version: u32, mut inputs: Payload, turns: u64) -> OutcomeOf<S> {
     for _ in 0..turns {
         match driver.run_turn(version, inputs)? {
-            (_, Some(next)) => (version, inputs) = (S::DEFINITION.version, next),
+            (_, Some(next_inputs)) => {
+                // Only the first turn can start under an earlier version.
+                version = S::DEFINITION.version;
+                inputs = next_inputs;
+            }
             (run, None) => return outcome_of::<S>(driver, &run),
         }
     }
@@ -338,11 +348,11 @@ fn outcome_of<S: SagaType>(driver: &mut Driver<'_>, run: &Run) -> OutcomeOf<S> {
     {
         driver.record.add_start("after_undo ", run, saga, &inputs)?;
     }
-    match (run.ended(), cause) {
+    let outcome = match (run.ended(), cause) {
         (Some(End::Completed { output }), _) => output.read().map(BodyOutcome::Completed),
         (Some(End::Refused { error }), _) => error.read().map(BodyOutcome::Refused),
         (_, Some(Cause::DeadlineExceeded)) => Ok(BodyOutcome::DeadlineExceeded),
         _ => Ok(BodyOutcome::Cancelled),
-    }
-    .map_err(|error| format!("the body's result cannot be journaled: {error}"))
+    };
+    outcome.map_err(|error| format!("the body's result cannot be journaled: {error}"))
 }

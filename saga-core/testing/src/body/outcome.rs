@@ -1,7 +1,7 @@
 //! The result of a body test.
 
-use super::driver::Record;
 use super::inputs::{Callable, NOT_A_CALL};
+use super::record::Record;
 use crate::fail;
 use saga_engine::authoring::{Request, SagaType, Shows};
 use saga_model::journaled::Journaled;
@@ -75,8 +75,12 @@ impl<S: SagaType> BodyRun<S> {
     /// Panics if an input cannot be deserialized, or if the function is a part or only a namesake of the one called.
     pub fn inputs<F: Callable<Signature>, Signature>(&self, _function: F) -> Vec<F::Inputs> {
         let target = F::target();
-        let called = self.record.called.get(target.name.unwrap_or_else(|| fail(NOT_A_CALL)));
-        called.map_or(Ok(()), |called| target.check_against(*called)).unwrap_or_else(|error| fail(error));
+        let Some(name) = target.name else { fail(NOT_A_CALL) };
+        if let Some(called) = self.record.called.get(name)
+            && let Err(error) = target.check_against(*called)
+        {
+            fail(error);
+        }
         let calls = self.record.lines.iter().filter_map(|line| line.call.as_ref()).filter(|(name, _)| name == F::NAME);
         let inputs: Result<_, _> = calls.map(|(_, inputs)| F::read(inputs)).collect();
         inputs.unwrap_or_else(|error| fail(format_args!("the inputs of `{}` cannot be deserialized: {error}", F::NAME)))

@@ -76,6 +76,8 @@ impl RealSteps {
 impl Drop for RealSteps {
     /// Does not wait for the runtime's threads, which an async test may not do.
     fn drop(&mut self) {
-        self.runtime.take().into_iter().for_each(Runtime::shutdown_background);
+        if let Some(runtime) = self.runtime.take() {
+            runtime.shutdown_background();
+        }
     }
 }
