@@ -1,6 +1,7 @@
 //! The experiments of a contract test, and the rules that judge them.
 //!
-//! A verdict needs evidence:
+//! The *count* is the number of live effects that the test's `.effects(..)` reports. A *bystander* is the effect of
+//! another call, which the experiment must leave alone. A verdict needs evidence:
 //!
 //! - Different outputs show a second effect if the service should have replayed its reply. Equal outputs prove nothing.
 //! - An unknown outcome shows that a request was rejected only if the service accepts a new call afterwards.
@@ -8,7 +9,7 @@
 //! - A check that stops finding an effect shows that the undo worked. A check that still finds it proves nothing,
 //!   because a refunded charge still exists.
 
-use super::lab::{Lab, Presence};
+use super::lab::{Lab, Presence, Seen};
 use super::report::{Experiment, Verdict};
 use super::trial::{Abort, Reply, Trial, has_settle};
 use crate::duration_text;
@@ -110,16 +111,20 @@ impl Lab<'_> {
         };
         let judgement = judged.unwrap_or_else(|abort| {
             self.is_unusable = abort.is_fatal;
-            let advice = abort.advice.unwrap_or_else(|| match abort.is_fatal {
-                true => self.or_fresh_inputs("make sure that the remote service is up and accepts the inputs"),
-                false => "if the remote service is up, correct the handling of this reply".to_owned(),
-            });
+            let advice = match abort.advice {
+                Some(advice) => advice,
+                None if abort.is_fatal => {
+                    self.or_fresh_inputs("make sure that the remote service is up and accepts the inputs")
+                }
+                None => "if the remote service is up, correct the handling of this reply".to_owned(),
+            };
             Judgement::new(Verdict::Failed, abort.detail, Some(advice))
         });
         self.clean_up(experiment, judgement.verdict).await;
         judgement
     }
 
+    /// Adds the advice to generate fresh inputs, if the latest two trials had the same ones.
     fn or_fresh_inputs(&self, advice: &str) -> String {
         if self.repeats_inputs { format!("{advice}; {FRESH_INPUTS}") } else { advice.to_owned() }
     }
@@ -127,12 +132,14 @@ impl Lab<'_> {
     /// Judges a check or an undo that has hit the effect of another call.
     fn confuses_calls(&self, detail: impl Into<String>, advice: &str) -> Judged {
         // For a step that is idempotent without a key, equal inputs may rightly mean the same effect.
-        match self.repeats_inputs && self.contract.idempotency == Idempotency::Idempotent {
-            true => suspect(detail, format!("{FRESH_INPUTS}; otherwise, {advice}")),
-            false => violated(detail, self.or_fresh_inputs(advice)),
+        if self.repeats_inputs && self.contract.idempotency == Idempotency::Idempotent {
+            suspect(detail, format!("{FRESH_INPUTS}; otherwise, {advice}"))
+        } else {
+            violated(detail, self.or_fresh_inputs(advice))
         }
     }
 
+    /// Returns `NotObserved`, with advice on how to get a count that would decide the experiment.
     fn needs_count(&self, detail: impl Into<String>) -> Judged {
         let advice = if self.count_works {
             self.or_fresh_inputs("the count rose for an earlier call, but not for this one: send `cx.key()` as the key")
@@ -163,6 +170,7 @@ impl Lab<'_> {
 
     async fn sent_twice(&mut self) -> Judged {
         let trial = self.trial().await?;
+        // `once` is the count after one request, or `None` if no count has shown the effect.
         let (first, mut once) = self.send(&trial).await?;
         if once.is_some() {
             // An effect may consist of several records, which need not appear together.
@@ -172,44 +180,41 @@ impl Lab<'_> {
         // A request that contains the time in whole seconds must change, as it would on a real retry.
         sleep(Duration::from_secs(1)).await;
         let second = trial.resend().await?;
-        let (differs, replies) = match &second {
-            Reply::Output(second) if trial.request.is_same_output(second, &first) => {
-                (false, "the outputs are equal".to_owned())
-            }
-            Reply::Output(second) => {
-                (true, format!("the outputs differ ({}, {})", trial.show(&first), trial.show(second)))
-            }
-            Reply::Refused(reason) => (false, format!("the second request was refused ({reason})")),
-            Reply::Unknown(reason) => (false, format!("the second request had an unknown outcome ({reason})")),
-        };
+        let (outputs_differ, replies) = compare_replies(&trial, &first, &second);
         let has_key = self.contract.idempotency == Idempotency::ByKey;
-        let key = match has_key {
-            true => "send `cx.key()` as the idempotency key; if the step already does",
-            false => "send `cx.key()` and declare `idempotent(key)`; if the service has no keys",
+        let key_advice = if has_key {
+            "send `cx.key()` as the idempotency key; if the step already does"
+        } else {
+            "send `cx.key()` and declare `idempotent(key)`; if the service has no keys"
         };
-        let advice = format!("{key}, declare `not_idempotent` with `verifiable(check = ..)` or `unknown = review`");
+        let advice =
+            format!("{key_advice}, declare `not_idempotent` with `verifiable(check = ..)` or `unknown = review`");
         let Some(once) = once else {
             let advice = format!("{advice}; if one effect can have different outputs, count it with `.effects(..)`");
-            return match differs {
-                true if has_key => violated(replies, advice),
-                true => suspect(replies, advice),
-                false => self.needs_count(format!("{replies}, which does not rule out a second effect")),
-            };
+            if !outputs_differ {
+                return self.needs_count(format!("{replies}, which does not rule out a second effect"));
+            }
+            return if has_key { violated(replies, advice) } else { suspect(replies, advice) };
         };
         self.let_settle(&trial).await;
-        if let Some(twice) = trial.count().await?.filter(|twice| *twice != once) {
+        if let Some(twice) = trial.count().await?
+            && twice != once
+        {
             return violated(format!("the second request took the count from {once} to {twice}"), advice);
         }
         trial.keep_effects(1);
         // The engine retries without waiting for the effect to show, which defeats deduplication by a lagging lookup.
         // The new call also rules out that an unknown outcome was an outage.
-        if self.lags() || has_settle(self.contract) || matches!(second, Reply::Unknown(_)) {
+        let may_lag = self.lags() || has_settle(self.contract);
+        if may_lag || matches!(second, Reply::Unknown(_)) {
             self.clean_up(Experiment::SentTwice, Verdict::Holds).await;
             let trial = self.trial().await?;
             trial.send().await?;
             trial.resend().await?;
             self.let_settle(&trial).await;
-            if let Some(twice) = trial.count().await?.filter(|twice| *twice > once) {
+            if let Some(twice) = trial.count().await?
+                && twice > once
+            {
                 return violated(format!("an immediate retry raised the count by {twice} instead of {once}"), advice);
             }
             trial.keep_effects(1);
@@ -221,6 +226,7 @@ impl Lab<'_> {
         let trial = self.trial().await?;
         let output = trial.send().await?;
         let settle = trial.settle();
+        // Whether the check has denied the effect at a time when the engine would believe it.
         let mut missed = false;
         let mut found_after = Duration::ZERO;
         let is_final = |found: &CheckResult<Payload>, elapsed: Duration| {
@@ -293,7 +299,7 @@ impl Lab<'_> {
         if let Err(refusal) = trial.undo(Some(&output)).await? {
             return violated(format!("the first undo was refused: {refusal}"), WRONG_UNDO);
         }
-        match self.after_undo(&trial, count.is_some(), was_found).await? {
+        match self.after_undo(&trial, Seen { by_count: count.is_some(), by_check: was_found }).await? {
             Presence::Stays(how) => return violated(format!("the undo succeeded, but {how}"), WRONG_UNDO),
             Presence::Overdone(by) => return overdone(by),
             Presence::Gone(_) | Presence::Unknown => {}
@@ -320,7 +326,7 @@ impl Lab<'_> {
             return violated(format!("an undo right after the step was refused: {refusal}"), ADVICE);
         }
         self.let_settle(&trial).await;
-        match self.after_undo(&trial, true, false).await? {
+        match self.after_undo(&trial, Seen { by_count: true, by_check: false }).await? {
             Presence::Stays(how) => {
                 // The cleanup reports what this leaves.
                 drop(trial.undo_again(Some(&output)).await);
@@ -334,17 +340,19 @@ impl Lab<'_> {
     async fn undo_after_lost_reply(&mut self) -> Judged {
         let trial = self.trial().await?;
         let needs_output = !self.contract.undo_is_safe_when_absent();
-        // Once a request has ended, the engine allows only for `settle`. Waiting for the count would hide an undo whose
-        // own lookup lags.
+        // Once a request has ended, the engine waits only for `settle` before the undo. If the count lags, waiting for
+        // it would hide an undo whose own lookup lags too. A hurried experiment therefore waits only for `settle`.
         let is_hurried = !needs_output && self.count_works && self.lags();
-        let (output, is_counted) = match is_hurried {
-            true => (trial.send().await?, true),
-            false => self.send(&trial).await.map(|(output, count)| (output, count.is_some()))?,
+        let (output, is_counted) = if is_hurried {
+            (trial.send().await?, true)
+        } else {
+            let (output, count) = self.send(&trial).await?;
+            (output, count.is_some())
         };
         let found = if needs_output || !is_counted { self.find(&trial).await? } else { None };
         let by_key =
             "if the output is `StepOutput::Unknown`, undo by `cx.effect_key()`, in the form in which the step sends it";
-        let (made, advice) = match &found {
+        let (undo_output, advice) = match &found {
             None if needs_output => {
                 return unobserved("the check did not find the output that the undo needs", "correct the check first");
             }
@@ -354,17 +362,18 @@ impl Lab<'_> {
             }
             _ => (None, format!("{by_key}, or {NEEDS_OUTPUT}")),
         };
-        match is_hurried {
-            true => sleep(trial.settle()).await,
-            false => self.let_settle(&trial).await,
+        if is_hurried {
+            sleep(trial.settle()).await;
+        } else {
+            self.let_settle(&trial).await;
         }
-        if let Err(refusal) = trial.undo(made).await.map_err(if_up(&advice))? {
+        if let Err(refusal) = trial.undo(undo_output).await.map_err(if_up(&advice))? {
             return violated(format!("the undo was refused: {refusal}"), advice);
         }
         if is_hurried {
             self.let_settle(&trial).await;
         }
-        let presence = self.after_undo(&trial, is_counted, found.is_some()).await?;
+        let presence = self.after_undo(&trial, Seen { by_count: is_counted, by_check: found.is_some() }).await?;
         if matches!(presence, Presence::Stays(_) | Presence::Unknown) {
             // The effect may remain, so clean up with the real output. The cleanup reports what that leaves.
             drop(trial.undo_again(Some(&output)).await);
@@ -425,7 +434,8 @@ impl Lab<'_> {
         let (output, count) = self.send(&trial).await?;
         let was_found = count.is_none() && self.check_sees_undo && self.find(&trial).await?.is_some();
         let is_undone = trial.undo(Some(&output)).await?.is_ok();
-        if !is_undone || matches!(self.after_undo(&trial, count.is_some(), was_found).await?, Presence::Stays(_)) {
+        let seen = Seen { by_count: count.is_some(), by_check: was_found };
+        if !is_undone || matches!(self.after_undo(&trial, seen).await?, Presence::Stays(_)) {
             return unobserved("the undo did not remove the effect", "correct the undo first");
         }
         let before = trial.count().await?;
@@ -443,10 +453,11 @@ impl Lab<'_> {
 
     /// Judges a request that was sent after its undo. `before` is the count before that request.
     async fn judge_late_request(&mut self, trial: &Trial<'_>, before: Option<i64>, reply: &Reply, fix: &str) -> Judged {
-        let judgement = self.observe_late_request(trial, before, matches!(reply, Reply::Refused(_)), fix).await?;
+        let judgement = self.observe_late_request(trial, before, reply, fix).await?;
         if judgement.verdict == Verdict::Holds {
             if matches!(reply, Reply::Unknown(_)) {
-                // Rule out an outage.
+                // The unknown outcome may have been an outage and not a rejection. A new call that succeeds rules that
+                // out.
                 self.bystander().await?;
             }
             trial.keep_effects(0);
@@ -454,18 +465,13 @@ impl Lab<'_> {
         Ok(judgement)
     }
 
-    async fn observe_late_request(
-        &self,
-        trial: &Trial<'_>,
-        before: Option<i64>,
-        is_refused: bool,
-        fix: &str,
-    ) -> Judged {
+    async fn observe_late_request(&self, trial: &Trial<'_>, before: Option<i64>, reply: &Reply, fix: &str) -> Judged {
         self.let_settle(trial).await;
         if self.count_works {
-            return match trial.count().await? == before {
-                true => holds("the late request did not change the count"),
-                false => violated("the late request took effect, and nothing would undo it", fix),
+            return if trial.count().await? == before {
+                holds("the late request did not change the count")
+            } else {
+                violated("the late request took effect, and nothing would undo it", fix)
             };
         }
         let found = if self.check_works { trial.check().await?.ok() } else { None };
@@ -474,9 +480,21 @@ impl Lab<'_> {
                 violated("the check finds the effect of the late request, and nothing would undo it", fix)
             }
             Some(CheckResult::NotApplied) => holds("the check finds no effect of the late request"),
-            _ if is_refused => holds("the service refused the late request"),
+            _ if matches!(reply, Reply::Refused(_)) => holds("the service refused the late request"),
             _ => self.needs_count("the reply to the late request does not show whether it took effect"),
         }
+    }
+}
+
+/// Returns whether the second reply is an output that differs from the first, and a description of the two.
+fn compare_replies(trial: &Trial<'_>, first: &Payload, second: &Reply) -> (bool, String) {
+    match second {
+        Reply::Output(second) if trial.request.is_same_output(second, first) => {
+            (false, "the outputs are equal".to_owned())
+        }
+        Reply::Output(second) => (true, format!("the outputs differ ({}, {})", trial.show(first), trial.show(second))),
+        Reply::Refused(reason) => (false, format!("the second request was refused ({reason})")),
+        Reply::Unknown(reason) => (false, format!("the second request had an unknown outcome ({reason})")),
     }
 }
 

@@ -1,4 +1,7 @@
 //! The state that the experiments share: it creates trials, learns what the count and the check show, and cleans up.
+//!
+//! A *trial* is one call of the step, in a run of its own. The *count* is the number of live effects that the test's
+//! `.effects(..)` reports, relative to the start of a trial. The *check* is the step's own, from `verifiable`.
 
 use super::report::{Experiment, Verdict};
 use super::trial::{Abort, LocalFuture, Trial, unwind};
@@ -22,6 +25,13 @@ pub(super) enum Presence {
     /// The count is lower than before the effect, by this much.
     Overdone(i64),
     Unknown,
+}
+
+/// Whether the count and the check saw an effect before its undo.
+#[derive(Clone, Copy)]
+pub(super) struct Seen {
+    pub(super) by_count: bool,
+    pub(super) by_check: bool,
 }
 
 /// Remembers what the experiments of one step show about the count and the check.
@@ -69,6 +79,7 @@ impl<'a> Lab<'a> {
         }
     }
 
+    /// Prepares a new call of the step, without sending it.
     pub(super) async fn trial(&mut self) -> Result<Rc<Trial<'a>>, Abort> {
         let run = Arc::new(TestRun::new(Some(self.wait)));
         // Keep the run first, because a preparation that fails may already have effects.
@@ -76,16 +87,21 @@ impl<'a> Lab<'a> {
         let mut trial = (self.prepare)(run.clone()).await?;
         let has_earlier_effects = !run.ledger().effects.is_empty();
         if self.has_count && has_earlier_effects {
-            // A count that lags would attribute those effects to the step. The first trial finds out whether it does.
-            if self.last_inputs.is_none()
-                && let Some((_, lag)) = trial.count_until(|count| count != 0).await?.filter(|(count, _)| *count != 0)
+            // The preparation has run earlier steps. A count that lags would attribute their effects to the step under
+            // test. The first trial finds out whether it does.
+            let is_first_trial = self.last_inputs.is_none();
+            if is_first_trial
+                && let Some((count, lag)) = trial.count_until(|count| count != 0).await?
+                && count != 0
             {
                 self.lag = self.lag.max(lag);
             }
             sleep(self.lag * 2).await;
             trial.reset_baseline().await?;
         }
-        self.repeats_inputs = self.last_inputs.replace(trial.inputs()) == self.last_inputs;
+        let inputs = Some(trial.inputs());
+        self.repeats_inputs = inputs == self.last_inputs;
+        self.last_inputs = inputs;
         let trial = Rc::new(trial);
         self.trials.push(trial.clone());
         Ok(trial)
@@ -94,10 +110,11 @@ impl<'a> Lab<'a> {
     /// Sends the step. Returns its output, and the count if that has risen.
     pub(super) async fn send(&mut self, trial: &Trial<'_>) -> Result<(Payload, Option<i64>), Abort> {
         let output = trial.send().await?;
-        let Some((_, lag)) = trial.count_until(|count| count > 0).await?.filter(|(count, _)| *count > 0) else {
+        let Some((1.., lag)) = trial.count_until(|count| count > 0).await? else {
             return Ok((output, None));
         };
-        (self.count_works, self.lag) = (true, self.lag.max(lag));
+        self.count_works = true;
+        self.lag = self.lag.max(lag);
         Ok((output, trial.count().await?))
     }
 
@@ -123,20 +140,18 @@ impl<'a> Lab<'a> {
         Ok(Some(output))
     }
 
-    /// Observes an effect after its undo. `was_counted` and `was_found` are whether the count and the check saw it.
-    pub(super) async fn after_undo(
-        &mut self,
-        trial: &Trial<'_>,
-        was_counted: bool,
-        was_found: bool,
-    ) -> Result<Presence, Abort> {
-        if was_counted && let Some((count, lag)) = trial.count_until(|count| count <= 0).await? {
+    /// Observes an effect after its undo, with the count or else the check. Each is used only if it has seen the
+    /// effect.
+    pub(super) async fn after_undo(&mut self, trial: &Trial<'_>, seen: Seen) -> Result<Presence, Abort> {
+        if seen.by_count
+            && let Some((count, lag)) = trial.count_until(|count| count <= 0).await?
+        {
             if count <= 0 {
                 self.lag = self.lag.max(lag);
             }
             return Ok(presence(count));
         }
-        if was_found
+        if seen.by_check
             && trial.check_until(|found, _| *found == CheckResult::NotApplied).await? == Ok(CheckResult::NotApplied)
         {
             self.check_sees_undo = true;
@@ -181,6 +196,7 @@ impl<'a> Lab<'a> {
     /// Returns why an effect may remain although its undo succeeded, or although no reply reported one.
     async fn remainder(&self, trial: &Trial<'_>, kind: Experiment, verdict: Verdict, was_live: bool) -> Option<String> {
         use Experiment::*;
+        // Without an undo, the count has no reason to fall, so the first reading is final.
         let is_final: fn(i64) -> bool = if self.contract.is_compensable() { |count| count <= 0 } else { |_| true };
         match trial.count_until(is_final).await {
             Ok(Some((count @ 1.., _))) => return Some(format!("the count is still up by {count} after the cleanup")),
@@ -190,7 +206,8 @@ impl<'a> Lab<'a> {
             Ok(Some(_)) if self.count_works => return None,
             _ => {}
         }
-        // The service may discard the undo of the cleanup, because an earlier undo had the same key.
+        // No count can tell, so go by the verdict. The service may discard the undo of the cleanup, because an earlier
+        // undo had the same key.
         let is_doubtful = match kind {
             SentTwice => verdict == Verdict::Violated,
             UndoAfterLostReply => verdict != Verdict::Holds,

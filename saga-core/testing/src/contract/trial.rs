@@ -53,6 +53,7 @@ pub(super) enum Reply {
 /// The reply to a request that the remote service may refuse. The error is the message of the refusal.
 pub(super) type Refusable<T> = Result<T, String>;
 
+/// One call of the step under test, in a run of its own.
 pub(super) struct Trial<'a> {
     pub(super) request: Request,
     run: Arc<TestRun>,
@@ -105,9 +106,17 @@ impl<'a> Trial<'a> {
         }
     }
 
-    async fn call(&self, request: &Request, phase: Phase, made: Option<&Payload>) -> Result<Refusable<Success>, Abort> {
-        self.was_sent.set(self.was_sent.get() || phase == Phase::Forward);
-        let failed = match request.send(&self.run, phase, made).await {
+    /// Sends the step, its check or its undo. A refusal by the service is a reply, and any other failure an [`Abort`].
+    async fn call(
+        &self,
+        request: &Request,
+        phase: Phase,
+        output: Option<&Payload>,
+    ) -> Result<Refusable<Success>, Abort> {
+        if phase == Phase::Forward {
+            self.was_sent.set(true);
+        }
+        let failed = match request.send(&self.run, phase, output).await {
             Ok(success) => return Ok(Ok(success)),
             Err(failed) if failed.report.class == Class::Refused && failed.error.is_some() => {
                 return Ok(Err(failed.report.message));
@@ -153,12 +162,12 @@ impl<'a> Trial<'a> {
         }
     }
 
-    pub(super) async fn undo(&self, made: Option<&Payload>) -> Result<Refusable<()>, Abort> {
-        Ok(self.call(&self.request, Phase::Undo, made).await?.map(drop))
+    pub(super) async fn undo(&self, output: Option<&Payload>) -> Result<Refusable<()>, Abort> {
+        Ok(self.call(&self.request, Phase::Undo, output).await?.map(drop))
     }
 
-    pub(super) async fn undo_again(&self, made: Option<&Payload>) -> Result<Refusable<()>, Abort> {
-        Ok(self.call(&self.request.repeated(), Phase::Undo, made).await?.map(drop))
+    pub(super) async fn undo_again(&self, output: Option<&Payload>) -> Result<Refusable<()>, Abort> {
+        Ok(self.call(&self.request.repeated(), Phase::Undo, output).await?.map(drop))
     }
 
     pub(super) async fn check(&self) -> Result<Refusable<CheckResult<Payload>>, Abort> {
@@ -178,7 +187,11 @@ impl<'a> Trial<'a> {
         loop {
             let elapsed = poller.started.elapsed();
             let found = self.check().await?;
-            if found.as_ref().map_or(true, |found| is_expected(found, elapsed)) || !poller.pause().await {
+            let is_final = match &found {
+                Ok(found) => is_expected(found, elapsed),
+                Err(_refusal) => true,
+            };
+            if is_final || !poller.pause().await {
                 return Ok(found);
             }
         }
@@ -232,16 +245,19 @@ impl<'a> Trial<'a> {
     pub(super) fn keep_effects(&self, count: usize) {
         let mut seen = 0;
         self.run.ledger().effects.retain(|effect| {
-            seen += usize::from(self.owns(effect));
-            !self.owns(effect) || seen <= count
+            if !self.owns(effect) {
+                return true;
+            }
+            seen += 1;
+            seen <= count
         });
     }
 
     /// Undoes this trial's effects, but not those of earlier steps. Returns the reason for each one that remains.
     pub(super) async fn undo_effects(&self) -> Vec<String> {
-        let own: Vec<_> = self.run.ledger().effects.extract_if(.., |effect| self.owns(effect)).collect();
+        let effects: Vec<_> = self.run.ledger().effects.extract_if(.., |effect| self.owns(effect)).collect();
         let mut left = Vec::new();
-        for Effect { request, output } in own.into_iter().rev() {
+        for Effect { request, output } in effects.into_iter().rev() {
             left.extend(undo(&self.run, &request, output).await.err());
         }
         self.keep_effects(0);
@@ -278,7 +294,10 @@ impl Poller {
 /// Undoes the effects of a run in reverse order, as an unwind would. Returns the effects that remain, with the reason.
 pub(super) async fn unwind(run: &TestRun) -> Vec<(Request, String)> {
     let effects = run.ledger().effects.clone();
-    let (mut left, mut permanent, mut is_past_pivot) = (Vec::new(), Vec::new(), false);
+    let mut left = Vec::new();
+    // The calls whose evidence a step without an undo has consumed.
+    let mut permanent = Vec::new();
+    let mut is_past_pivot = false;
     for Effect { request, output } in effects.into_iter().rev() {
         let contract = request.contract();
         let reason = if !contract.is_compensable() {
@@ -288,7 +307,7 @@ pub(super) async fn unwind(run: &TestRun) -> Vec<(Request, String)> {
         } else if is_past_pivot || permanent.contains(&request.context.call) {
             "a later step without an undo made it permanent".to_owned()
         } else {
-            let Some(reason) = undo(run, &request, output).await.err() else { continue };
+            let Err(reason) = undo(run, &request, output).await else { continue };
             reason
         };
         left.push((request, reason));
@@ -296,6 +315,8 @@ pub(super) async fn unwind(run: &TestRun) -> Vec<(Request, String)> {
     left
 }
 
+/// Undoes one effect, after asking the check for its output if that is unknown. Fails with the reason why it may
+/// remain.
 async fn undo(run: &TestRun, request: &Request, mut output: Option<Payload>) -> Result<(), String> {
     let contract = request.contract();
     if output.is_none()
@@ -311,10 +332,10 @@ async fn undo(run: &TestRun, request: &Request, mut output: Option<Payload>) -> 
     }
     let undone = request.send(run, Phase::Undo, output.as_ref()).await;
     undone.map_err(|failed| format!("its undo failed: {}", failed.report.message))?;
-    match output.is_some() || has_settle(contract) {
-        true => Ok(()),
-        false => Err("its outcome is unknown, and its request may still arrive after the undo".to_owned()),
+    if output.is_none() && !has_settle(contract) {
+        return Err("its outcome is unknown, and its request may still arrive after the undo".to_owned());
     }
+    Ok(())
 }
 
 /// Returns whether the step declares a time within which any request has arrived.
