@@ -72,7 +72,9 @@ impl Entries {
         let invalid =
             |error| io::Error::other(format!("expected a lock file ({error}): restore the one that was last deployed"));
         let value: Value = serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(invalid)?;
-        if let Some(format) = value["format"].as_u64().filter(|format| *format > FORMAT.into()) {
+        if let Some(format) = value["format"].as_u64()
+            && format > u64::from(FORMAT)
+        {
             return Err(io::Error::other(format!("expected format {FORMAT}, but found {format}: update typed-sagas")));
         }
         serde_json::from_value(value).map_err(invalid)
@@ -86,6 +88,7 @@ impl Entries {
     }
 }
 
+/// Formats a value on one line if it fits, and otherwise with one line for each member or item.
 fn render(value: &Value, indent: usize) -> String {
     let member =
         |(key, value): (&String, _), indent| format!("{}: {}", Value::from(key.as_str()), render(value, indent));

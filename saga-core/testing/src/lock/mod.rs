@@ -98,25 +98,14 @@ impl<P: Send + Sync + 'static> LockFile<P> {
             _ => return Err(io::Error::other(format!("`{VARIABLE}` must be `update` or `force`"))),
         };
         let report = self.compare()?;
-        let advice = if may_update && !report.is_breaking() {
-            // Even without a difference: an earlier release may have written other properties.
+        if may_update && !report.is_breaking() {
+            // Write even without a difference, because an earlier release may have written other properties.
             return self.write();
-        } else if report.is_empty() {
+        }
+        if report.is_empty() {
             return Ok(());
-        } else if report.ignores_claims() {
-            format!(
-                "A new run could repeat the effect of an earlier one, even of one that has ended. Restore the name and \
-                 the value: `once(old_name = old_value)`. Use `{VARIABLE}=force` only if no run is open, and no new run \
-                 can ask for an effect that the key has covered."
-            )
-        } else if report.shares_claims() {
-            "Name each `once` key after its effect. Give two steps one name only if they have the same effect."
-                .to_owned()
-        } else if report.is_breaking() {
-            format!("Open runs would not survive. If there can be none, run this test with `{VARIABLE}=force`.")
-        } else {
-            format!("Open runs survive. Run this test with `{VARIABLE}=update`, and commit the file.")
-        };
+        }
+        let advice = advice_for(&report);
         Err(io::Error::other(format!("the file does not match the code\n\n{report}\n{advice}")))
     }
 
@@ -151,5 +140,22 @@ impl<P: Send + Sync + 'static> LockFile<P> {
             return Err(io::Error::other("expected at least one saga, part or step"));
         }
         Ok(snapshots)
+    }
+}
+
+/// Returns the next step for the developer, according to the most serious change.
+fn advice_for(report: &LockReport) -> String {
+    if report.ignores_claims() {
+        format!(
+            "A new run could repeat the effect of an earlier one, even of one that has ended. Restore the name and \
+             the value: `once(old_name = old_value)`. Use `{VARIABLE}=force` only if no run is open, and no new run \
+             can ask for an effect that the key has covered."
+        )
+    } else if report.shares_claims() {
+        "Name each `once` key after its effect. Give two steps one name only if they have the same effect.".to_owned()
+    } else if report.is_breaking() {
+        format!("Open runs would not survive. If there can be none, run this test with `{VARIABLE}=force`.")
+    } else {
+        format!("Open runs survive. Run this test with `{VARIABLE}=update`, and commit the file.")
     }
 }

@@ -1,4 +1,8 @@
 //! Compares a lock file with the code. The calls are judged by the rule that a starting engine applies.
+//!
+//! An *item* is a saga version, a part or a step. Its keys and stored values are listed by *title*, such as "the `once`
+//! key of `hold`". A `once` or `exclusive` key also has a *name*, and *samples*: its values for sample inputs, which
+//! stand for its type. The *short form* of `once` declares no name of its own.
 
 use super::file::{Entries, Entry, Item};
 use saga_engine::runtime::snapshot::Snapshot;
@@ -37,7 +41,8 @@ impl LockReport {
             };
             found.extend(lost_keys(entry, code, &added));
             let later = added.iter().filter(|(item, _)| is_later_version(item, &entry.item)).map(|(_, new)| new);
-            found.extend(changed_keys(entry, &Vec::from_iter(code.get(&entry.item).into_iter().chain(later))));
+            let versions = Vec::from_iter(code.get(&entry.item).into_iter().chain(later));
+            found.extend(changed_keys(entry, &versions));
             changes.insert(entry.item.clone(), found);
         }
         for (item, snapshot) in code {
@@ -78,21 +83,35 @@ fn is_later_version(item: &Item, than: &Item) -> bool {
     }
 }
 
-/// Finds each new `once` key whose short form gives it the name that another step has from the short form.
+/// A `once` key that is declared without a name of its own.
+struct ShortForm<'a> {
+    item: &'a Item,
+    title: &'a str,
+    name: &'a String,
+    step: &'static str,
+}
+
+/// Finds each new `once` key that has the same name as the key of another step, where both use the short form.
 ///
 /// A key that the file already has is not reported, because the test of unchanged code must keep passing.
 fn newly_shared_keys(locked: &Entries, code: &BTreeMap<Item, Snapshot>) -> Vec<(Item, Change)> {
     let mut short_forms = Vec::new();
-    for (item, snapshot) in code.iter().filter(|(item, _)| !code.keys().any(|other| is_later_version(other, item))) {
+    for (item, snapshot) in code {
+        let has_later_version = code.keys().any(|other| is_later_version(other, item));
+        if has_later_version {
+            continue;
+        }
         for (title, name) in &snapshot.keys {
-            short_forms.extend(snapshot.short_forms.get(title).map(|step| (item, title, name, *step)));
+            if let Some(&step) = snapshot.short_forms.get(title) {
+                short_forms.push(ShortForm { item, title, name, step });
+            }
         }
     }
     let mut changes = Vec::new();
-    for &(item, title, name, step) in &short_forms {
+    for &ShortForm { item, title, name, step } in &short_forms {
         let is_new = locked.items.iter().all(|entry| entry.keys.get(title) != Some(name));
-        let other = short_forms.iter().find(|&&(_, _, other_name, other)| other_name == name && other != step);
-        if is_new && let Some((_, _, _, other)) = other {
+        let namesake = short_forms.iter().find(|other| other.name == name && other.step != step);
+        if is_new && let Some(ShortForm { step: other, .. }) = namesake {
             let text = format!(
                 "{title} is `{name}`, like that of `{other}`, so only one of the two is sent for each value: write \
                  `once(name = value)`"
@@ -107,7 +126,13 @@ fn is_once(title: &str) -> bool {
     title.starts_with(Snapshot::ONCE_KEY)
 }
 
-/// Returns the titles under which `new` has a key of `old`, with the same name.
+/// Classifies a change after which new runs no longer see this key of earlier runs.
+fn broken_key(title: &str, text: String) -> Change {
+    if is_once(title) { Change::IgnoresClaims(text) } else { Change::Breaking(text) }
+}
+
+/// Returns the titles under which `new` still has the key that `old` lists under `title`. The key's name must be the
+/// same, but its title can differ.
 fn successors<'a>(old: &Entry, title: &'a str, new: &'a Snapshot) -> Vec<&'a str> {
     let Some(name) = old.keys.get(title) else {
         // A `limit_key` has no name, and no state that outlasts its step.
@@ -139,7 +164,7 @@ fn changed_keys(old: &Entry, versions: &[&Snapshot]) -> Vec<Change> {
                 "{title} no longer has values such as `{lost}`, so earlier runs do not block new ones: compute it with \
                  its earlier type"
             );
-            changes.push(if is_once(title) { Change::IgnoresClaims(text) } else { Change::Breaking(text) });
+            changes.push(broken_key(title, text));
         }
     }
     changes
@@ -167,21 +192,22 @@ fn has_object(value: &Value) -> bool {
 
 /// Finds the keys that the item, or a new version of it, no longer has. Those of a removed item may be anywhere.
 fn lost_keys(old: &Entry, code: &BTreeMap<Item, Snapshot>, added: &BTreeMap<Item, Snapshot>) -> Vec<Change> {
-    let lost = old.keys.iter().filter(|&(title, _)| {
+    let mut changes = Vec::new();
+    for (title, name) in &old.keys {
         let has_key = |new: &Snapshot| !successors(old, title, new).is_empty();
-        let is_kept = code.get(&old.item).map_or_else(|| code.values().any(has_key), has_key);
-        if !is_kept {
-            return true;
+        let is_kept = match code.get(&old.item) {
+            Some(new) => has_key(new),
+            None => code.values().any(has_key),
+        };
+        if !is_kept || added.iter().any(|(item, new)| is_later_version(item, &old.item) && !has_key(new)) {
+            let text = format!("{title} is no longer `{name}`, so earlier runs do not block new ones: restore it");
+            changes.push(broken_key(title, text));
         }
-        added.iter().any(|(item, new)| is_later_version(item, &old.item) && !has_key(new))
-    });
-    let change = |(title, name): (&String, _)| {
-        let text = format!("{title} is no longer `{name}`, so earlier runs do not block new ones: restore it");
-        if is_once(title) { Change::IgnoresClaims(text) } else { Change::Breaking(text) }
-    };
-    lost.map(change).collect()
+    }
+    changes
 }
 
+/// Judges an item that the file has and the code lacks.
 fn removal(entry: &Entry, added: &BTreeMap<Item, Snapshot>) -> Change {
     if let Item::Saga { .. } = entry.item {
         let text = "it is gone: keep it registered until its runs have ended, or name it in `continues`; after a rename, \
@@ -195,16 +221,27 @@ fn removal(entry: &Entry, added: &BTreeMap<Item, Snapshot>) -> Change {
     }
 }
 
+/// Lists the changes of an item that both the file and the code have.
 fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
-    let mut changes = Vec::new();
     let version = if matches!(old.item, Item::Saga { .. }) { Some(new.version) } else { None };
     if let Err(difference) = new.revision.can_replace(&old.revision, version) {
-        // The shapes would repeat a renamed input.
+        // Stop here: the comparison of the shapes would report a renamed input a second time.
         return vec![Change::Breaking(difference.located_in(new.parts.iter().copied()).to_string())];
     }
-    for (part, version) in
-        new.revision.parts.iter().filter(|(part, version)| old.revision.parts.get(*part) != Some(version))
-    {
+    let mut changes = changed_calls(old, new);
+    changes.extend(changed_evidence(old, new));
+    changes.extend(new_once_keys(old, new));
+    changes.extend(changed_stored_values(old, new));
+    changes
+}
+
+/// Describes how the calls differ, given that the new revision can replace the old one.
+fn changed_calls(old: &Entry, new: &Snapshot) -> Vec<Change> {
+    let mut changes = Vec::new();
+    for (part, version) in &new.revision.parts {
+        if old.revision.parts.get(part) == Some(version) {
+            continue;
+        }
         changes.push(Change::Compatible(format!(
             "the part `{part}` has version {version}. During the deploy and after a rollback, the runs that started \
              with it wait for this code"
@@ -219,6 +256,12 @@ fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
              `saga_with_children` does"
         )));
     }
+    changes
+}
+
+/// Finds the steps that consume other evidence than before.
+fn changed_evidence(old: &Entry, new: &Snapshot) -> Vec<Change> {
+    let mut changes = Vec::new();
     for step in new.revision.steps().intersection(&old.revision.steps()) {
         if old.consumes.as_ref().is_some_and(|consumes| consumes.get(*step) != new.consumes.get(*step)) {
             changes.push(Change::Breaking(format!(
@@ -227,12 +270,23 @@ fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
             )));
         }
     }
+    changes
+}
+
+fn new_once_keys(old: &Entry, new: &Snapshot) -> Vec<Change> {
+    let mut changes = Vec::new();
     for title in new.keys.keys().filter(|title| is_once(title) && !old.keys.contains_key(*title)) {
         changes.push(Change::Compatible(format!(
             "{title} is new. The effects of earlier runs have no claims unless they had a key of this name, so a new run \
              can repeat them: see \"Claiming earlier effects\" in the book"
         )));
     }
+    changes
+}
+
+/// Compares the shapes of the stored values, and lists the keys and values that are new.
+fn changed_stored_values(old: &Entry, new: &Snapshot) -> Vec<Change> {
+    let mut changes = Vec::new();
     let mut added = Vec::from_iter(new.keys.keys().filter(|title| !old.keys.contains_key(*title)).map(String::as_str));
     for (title, shape) in &new.payloads {
         match old.shapes.get(title) {
@@ -247,6 +301,8 @@ fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
     changes
 }
 
+/// A changed type is breaking if the new code cannot read the old values. The reverse only delays runs, or quarantines
+/// them after a rollback.
 fn compare_shapes(title: &str, old: &JsonShape, new: &JsonShape) -> Vec<Change> {
     let unread_by_new = new.losses(old);
     if !unread_by_new.is_empty() {
