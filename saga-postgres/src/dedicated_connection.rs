@@ -2,6 +2,10 @@
 //!
 //! A store with [`pool_only`](crate::PgOptions::pool_only) reserves none. Each request then borrows a connection, and runs
 //! in a transaction with the session's settings, because a pooler may change the session between two transactions.
+//!
+//! If a connection breaks during `COMMIT`, the transaction may or may not have committed. A connection whose
+//! transactions are not safe to repeat therefore has a *commit counter*: a row in `saga_writers` to which each
+//! transaction writes its number. A new connection reads that row to learn the outcome.
 
 use crate::borrowed::Borrowed;
 use crate::fault::{ErrorClass, Fault, classify};
@@ -77,6 +81,13 @@ struct Open {
     last_used: Instant,
 }
 
+/// How a request runs its work.
+#[derive(Clone, Copy, PartialEq)]
+enum Mode {
+    Autocommit,
+    Transaction,
+}
+
 /// Gives a borrowed connection back when a request ends, also if it is cancelled.
 struct Request<'a>(&'a mut DedicatedConnection);
 
@@ -108,11 +119,11 @@ impl DedicatedConnection {
 
     /// Returns whether the connection is open and was used recently, or is borrowed for each request.
     pub(crate) fn is_ready(&self) -> bool {
-        self.servers.is_pool_only
-            || self
-                .connection
-                .as_ref()
-                .is_some_and(|open| open.last_used.elapsed() < MAX_IDLE && !open.primary.is_abandoned())
+        if self.servers.is_pool_only {
+            return true;
+        }
+        let Some(open) = &self.connection else { return false };
+        open.last_used.elapsed() < MAX_IDLE && !open.primary.is_abandoned()
     }
 
     pub(crate) fn is_open(&self) -> bool {
@@ -122,8 +133,9 @@ impl DedicatedConnection {
     /// Removes the connection if it has been idle for `timeout`, and returns it unless its last request was cancelled.
     pub(crate) fn take_if_idle(&mut self, timeout: Duration) -> Option<PgConnection> {
         let Open { link, .. } = self.connection.take_if(|open| open.last_used.elapsed() >= timeout)?;
-        match (std::mem::take(&mut self.in_use), link) {
-            (false, Link::Own(connection)) => Some(connection),
+        let was_cancelled = std::mem::take(&mut self.in_use);
+        match link {
+            Link::Own(connection) if !was_cancelled => Some(connection),
             _ => None,
         }
     }
@@ -175,33 +187,33 @@ impl DedicatedConnection {
     /// Runs `work` without a transaction. Retries after conflicts, and once on a new connection if the old one was
     /// lost.
     pub(crate) async fn perform<T: Send>(&mut self, work: impl Work<T>) -> Result<T, Fault> {
-        self.retry(false, work).await
+        self.retry(Mode::Autocommit, work).await
     }
 
     /// Runs `work` without retries. After an error, its outcome is unknown.
     pub(crate) async fn perform_once<T: Send>(&mut self, work: impl Work<T>) -> Result<T, Fault> {
         self.close_if_in_use();
-        self.attempt(false, &work).await
+        self.attempt(Mode::Autocommit, &work).await
     }
 
     /// Like [`DedicatedConnection::perform`], but in a transaction, which it commits.
     pub(crate) async fn transact<T: Send>(&mut self, work: impl Work<T>) -> Result<T, Fault> {
-        self.retry(true, work).await
+        self.retry(Mode::Transaction, work).await
     }
 
-    async fn retry<T: Send>(&mut self, in_transaction: bool, work: impl Work<T>) -> Result<T, Fault> {
+    async fn retry<T: Send>(&mut self, mode: Mode, work: impl Work<T>) -> Result<T, Fault> {
         let mut retries = RetryState::default();
         loop {
             self.close_if_in_use();
-            match self.attempt(in_transaction, &work).await {
+            match self.attempt(mode, &work).await {
                 Ok(value) => return Ok(value),
                 Err(fault) => retries.backoff(fault).await?,
             }
         }
     }
 
-    async fn attempt<T: Send>(&mut self, in_transaction: bool, work: &impl Work<T>) -> Result<T, Fault> {
-        if !in_transaction && !self.servers.is_pool_only {
+    async fn attempt<T: Send>(&mut self, mode: Mode, work: &impl Work<T>) -> Result<T, Fault> {
+        if mode == Mode::Autocommit && !self.servers.is_pool_only {
             return self.attempt_autocommit(work).await;
         }
         let request = Request(self);
@@ -226,25 +238,29 @@ impl DedicatedConnection {
         outcome
     }
 
+    /// Runs `work` in one transaction. Commits if it succeeds, and otherwise rolls back.
     async fn attempt_transaction<T: Send>(&mut self, work: &impl Work<T>) -> Result<T, Fault> {
-        let count = self.counter.as_mut().map(CommitCounter::count).unwrap_or_default();
-        let begin = format!("{BEGIN}; {}{count}", self.local_settings());
+        let count_commit = self.counter.as_mut().map(CommitCounter::count).unwrap_or_default();
+        let begin = format!("{BEGIN}; {}{count_commit}", self.local_settings());
         let Open { link, primary, .. } = self.open(true).await?;
         let connection = link.get();
-        let outcome = match primary.with_timeout(begin_and_run(connection, work, begin)).await {
-            Ok(value) => match primary.with_timeout(connection.execute("COMMIT")).await {
-                Ok(_) => Ok(value),
+
+        let mut outcome = primary.with_timeout(begin_and_run(connection, work, begin)).await;
+        if outcome.is_ok() {
+            match primary.with_timeout(connection.execute("COMMIT")).await {
+                Ok(_) => {}
                 // The connection broke during `COMMIT`, so the server may or may not have committed. Ask it.
                 Err(fault) if fault.is_lost() => {
                     self.close();
-                    return if self.was_committed().await? { Ok(value) } else { Err(fault) };
+                    return if self.was_committed().await? { outcome } else { Err(fault) };
                 }
-                Err(fault) => Err(fault),
-            },
-            Err(fault) => Err(fault),
-        };
-        if matches!(&outcome, Err(fault) if !fault.is_lost()) {
-            // The transaction must not stay open.
+                Err(fault) => outcome = Err(fault),
+            }
+        }
+
+        let needs_rollback = matches!(&outcome, Err(fault) if !fault.is_lost());
+        if needs_rollback {
+            // The connection still works and will be reused, so its transaction must not stay open.
             let rolled_back = primary.with_timeout(connection.execute("ROLLBACK")).await;
             self.end_request(&rolled_back);
         }
@@ -252,6 +268,7 @@ impl DedicatedConnection {
         outcome
     }
 
+    /// Marks the connection as free, and closes it if the request lost it.
     fn end_request<T>(&mut self, outcome: &Result<T, Fault>) {
         if matches!(outcome, Err(fault) if fault.is_lost()) {
             self.close();
@@ -259,6 +276,7 @@ impl DedicatedConnection {
         self.in_use = false;
     }
 
+    /// Closes a connection whose last request was cancelled halfway, because its state is unknown.
     fn close_if_in_use(&mut self) {
         if self.in_use {
             self.close();
@@ -332,7 +350,7 @@ impl CommitCounter {
         CommitCounter { schema: schema.to_owned(), writer: uuid::Uuid::new_v4(), commits: 0 }
     }
 
-    /// Returns the statement that counts a transaction.
+    /// Increments the counter, and returns the statement that stores its new value.
     fn count(&mut self) -> String {
         self.commits += 1;
         let CommitCounter { schema, writer, commits } = self;
