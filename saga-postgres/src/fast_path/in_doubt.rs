@@ -37,12 +37,14 @@ impl InDoubtWrites {
     }
 
     pub(crate) fn contains(&self, write: &Write) -> bool {
-        InDoubtWrites::identify(write).is_some_and(|(run, identify)| self.0.get(&run) == Some(&identify))
+        InDoubtWrites::identify(write).is_some_and(|(run, expected)| self.0.get(&run) == Some(&expected))
     }
 
     /// Forgets a write whose retry has resolved it.
     pub(crate) fn settle(&mut self, write: &Write) {
-        if let Some((run, _)) = InDoubtWrites::identify(write).filter(|_| self.contains(write)) {
+        if let Some((run, _)) = InDoubtWrites::identify(write)
+            && self.contains(write)
+        {
             self.0.remove(&run);
         }
     }

@@ -30,7 +30,8 @@ pub(crate) async fn write(
 ) -> Result<Vec<Option<Written>>, Fault> {
     let writes = Vec::from_iter(operations.iter().map(|operation| FastWrite::of(operation)));
     // Sort the writes by kind. `runs` keeps the order of the operations, to match the results to them below.
-    let (mut batch, mut runs) = (Batch::default(), Vec::with_capacity(writes.len()));
+    let mut batch = Batch::default();
+    let mut runs = Vec::with_capacity(writes.len());
     for fast in &writes {
         let run = match fast.map(|fast| fast.write) {
             Some(Write::Create(new)) => {
@@ -60,8 +61,13 @@ pub(crate) async fn write(
         return Ok(vec![None; operations.len()]);
     };
     accepted.sort_unstable();
-    let written = |(fast, run): (Option<FastWrite<'_>>, Option<_>)| {
-        let fast = fast.filter(|_| run.is_some_and(|run: RunId| accepted.binary_search(&run.0).is_ok()))?;
+    let written = |(fast, run): (Option<FastWrite<'_>>, Option<RunId>)| {
+        let fast = fast?;
+        let run = run?;
+        let is_accepted = accepted.binary_search(&run.0).is_ok();
+        if !is_accepted {
+            return None;
+        }
         let recipient =
             if let Some(RelatedWrite::Tell(post)) = fast.related { recipients.remove(&post.run) } else { None };
         Some(fast.outcome(at, recipient))

@@ -7,6 +7,7 @@
 //! otherwise take that index for empty, and scan all of it for each row instead of using the primary key.
 
 use crate::rows::{LENGTH, RUN, USED_PREFIX};
+use std::ops::RangeFrom;
 use std::sync::OnceLock;
 
 /// The timestamp of all writes: from the injected clock, or else from the server.
@@ -132,14 +133,21 @@ const RESULT: &str = "
 /// What the writes of a statement need. Their parameters are bound in the order of the fields.
 #[derive(Clone, Copy)]
 pub(super) struct Parts {
+    /// Whether any write adds a register.
     pub(super) adds: bool,
+    /// The number of appends.
     pub(super) appends: usize,
     /// Whether any append releases its run or writes to another one. The appends then have the columns of [`RELEASE`].
     pub(super) releases: bool,
+    /// The number of new runs, not counting children.
     pub(super) new: usize,
+    /// Whether any append starts a child run.
     pub(super) children: bool,
+    /// Whether any append posts to another run's inbox.
     pub(super) messages: bool,
+    /// Whether any append consumes inbox items.
     pub(super) takes: bool,
+    /// Whether any write deletes a register.
     pub(super) deletes: bool,
 }
 
@@ -153,65 +161,132 @@ impl Parts {
         TEXTS[self.appends.min(2)][self.new.min(2)][mask].get_or_init(|| self.build())
     }
 
+    /// Assembles the statement. Parts get their placeholders in the order in which they are built, which must be the
+    /// order in which `statement::execute` binds the values.
     fn build(self) -> String {
-        let Parts { adds, appends, releases, new, children, messages, takes, deletes } = self;
-        let mut numbers = 2..;
-        // Returns `part` with `{rows}` replaced by a `SELECT` of the next parameters, one for each of `names`. The
-        // calls must be in bind order. A `count` above 1 makes the parameters arrays, so a literal 2 means "always
-        // arrays".
-        let mut with_rows = |is_needed: bool, part: &str, names: &str, count: usize| {
-            if !is_needed {
-                return String::new();
-            }
-            // In a select list, arrays are unnested in lockstep. In `FROM`, the server would first materialize each one.
-            let unnest = if count > 1 { "unnest" } else { "" };
-            let value = |(name, number): (&str, u32)| format!("{unnest}(${number}) AS {name}");
-            let values: Vec<String> = names.split(' ').zip(&mut numbers).map(value).collect();
-            part.replace("{rows}", &format!("SELECT {}", values.join(", ")))
-        };
-        let wanted = with_rows(adds, "wanted AS ({rows}),", REGISTER, 2);
-        let (columns, (lease, condition)) =
-            if releases { (format!("{APPEND} {RELEASE}"), RELEASING) } else { (APPEND.to_owned(), (KEEPING, "")) };
-        let change = CHANGE.replace("{lease}", lease).replace("{condition}", condition);
-        // `ANY(..)` forces one join plan, even on a small table: an index lookup per append, in order.
-        let change = change.replace("{run}", if appends > 1 { "ANY(ARRAY[a.run])" } else { "a.run" });
-        let change = change.replace("{after_locks}", if messages { AFTER_LOCKS } else { "" });
-        let create = |filter: &str, check| CREATE.replace("{filter}", filter).replace("{check}", check);
-        let if_free = format!("{} ON CONFLICT DO NOTHING", if adds { IF_FREE } else { "" });
-        // The parts that write runs. Their union, `done`, has the runs whose writes were accepted.
-        let mut written = vec![
-            ("changed", with_rows(appends > 0, &change, &columns, appends)),
-            ("created", with_rows(new > 0, &create(&if_free, CHECK_KEY), NEW_RUN, new)),
-            ("begun", with_rows(children, &create(IF_PARENT_CHANGED, ""), &format!("{NEW_RUN} parent"), 2)),
-        ];
-        written.retain(|(_, sql)| !sql.is_empty());
-        let done = match &written[..] {
-            [(_, only)] => format!("done AS ({only})"),
-            all => {
-                let parts: String = all.iter().map(|(name, sql)| format!("{name} AS ({sql}), ")).collect();
-                let tables = Vec::from_iter(all.iter().map(|(name, _)| format!("TABLE {name}")));
-                format!("{parts} done AS ({})", tables.join(" UNION ALL "))
-            }
-        };
-        let (accepted, runs, entries) = match appends + new + usize::from(children) {
-            1 => ("EXISTS (TABLE done)", "ARRAY[run]", "entries"),
-            // `IS TRUE` makes this a hashed subplan. Hash joins are disabled, so a join would be quadratic.
-            _ => ("(e.run IN (SELECT run FROM done)) IS TRUE", "array_agg(run)", "sum(entries)"),
-        };
-        // The remaining parts. Those that write do so only for the runs in `done`, through `{accepted}`.
-        let locked = with_rows(messages, LOCK, "run", 2);
-        let rest = [
-            with_rows(messages, TELL, MESSAGE, 2),
-            with_rows(takes, TAKE, ITEM, 2),
-            with_rows(deletes, DELETE_REGISTERS, REGISTER, 2),
-            if adds { ADD_REGISTERS } else { "" }.to_owned(),
-            with_rows(true, JOURNAL, ENTRY, 2),
-            if messages { WITH_RECIPIENTS.replace("{result}", RESULT) } else { RESULT.to_owned() },
-        ];
-        let rest = rest.concat().replace("{accepted}", accepted).replace("{runs}", runs).replace("{entries}", entries);
+        let mut placeholders = Placeholders::new();
+        let wanted = if self.adds { placeholders.fill_arrays("wanted AS ({rows}),", REGISTER) } else { String::new() };
+        let done = self.run_writes(&mut placeholders);
+        let locked = if self.messages { placeholders.fill_arrays(LOCK, "run") } else { String::new() };
+        let rest = self.dependent_writes_and_result(&mut placeholders);
+
         let text = format!("WITH {locked} {wanted} {done}, {rest}").replace("{now}", NOW);
         let text = text.replace("{used_prefix}", USED_PREFIX).replace("{columns}", RUN).replace("{length}", LENGTH);
         // Shorter is faster: sqlx hashes the text on each use.
         text.split_whitespace().collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns the parts that write to `saga_runs`. Their union, `done`, has the runs whose writes were accepted.
+    fn run_writes(self, placeholders: &mut Placeholders) -> String {
+        let mut writes = Vec::new();
+        if self.appends > 0 {
+            writes.push(("changed", self.update_runs(placeholders)));
+        }
+        if self.new > 0 {
+            let filter = format!("{} ON CONFLICT DO NOTHING", if self.adds { IF_FREE } else { "" });
+            let insert = CREATE.replace("{filter}", &filter).replace("{check}", CHECK_KEY);
+            writes.push(("created", placeholders.fill(&insert, NEW_RUN, Binding::for_rows(self.new))));
+        }
+        if self.children {
+            let insert = CREATE.replace("{filter}", IF_PARENT_CHANGED).replace("{check}", "");
+            writes.push(("begun", placeholders.fill_arrays(&insert, &format!("{NEW_RUN} parent"))));
+        }
+
+        if let [(_, only)] = &writes[..] {
+            return format!("done AS ({only})");
+        }
+        let parts: String = writes.iter().map(|(name, sql)| format!("{name} AS ({sql}), ")).collect();
+        let tables = Vec::from_iter(writes.iter().map(|(name, _)| format!("TABLE {name}")));
+        format!("{parts} done AS ({})", tables.join(" UNION ALL "))
+    }
+
+    /// Returns the `UPDATE` of the runs that have an append.
+    fn update_runs(self, placeholders: &mut Placeholders) -> String {
+        let columns = if self.releases { format!("{APPEND} {RELEASE}") } else { APPEND.to_owned() };
+        let (lease, condition) = if self.releases { RELEASING } else { (KEEPING, "") };
+        // `ANY(..)` forces one join plan, even on a small table: an index lookup per append, in order.
+        let run = if self.appends > 1 { "ANY(ARRAY[a.run])" } else { "a.run" };
+        let after_locks = if self.messages { AFTER_LOCKS } else { "" };
+        let update = CHANGE
+            .replace("{lease}", lease)
+            .replace("{condition}", condition)
+            .replace("{run}", run)
+            .replace("{after_locks}", after_locks);
+        placeholders.fill(&update, &columns, Binding::for_rows(self.appends))
+    }
+
+    /// Returns the remaining parts and the final `SELECT`. The parts write only for the runs in `done`, through
+    /// `{accepted}`.
+    fn dependent_writes_and_result(self, placeholders: &mut Placeholders) -> String {
+        let mut sql = String::new();
+        if self.messages {
+            sql.push_str(&placeholders.fill_arrays(TELL, MESSAGE));
+        }
+        if self.takes {
+            sql.push_str(&placeholders.fill_arrays(TAKE, ITEM));
+        }
+        if self.deletes {
+            sql.push_str(&placeholders.fill_arrays(DELETE_REGISTERS, REGISTER));
+        }
+        if self.adds {
+            sql.push_str(ADD_REGISTERS);
+        }
+        sql.push_str(&placeholders.fill_arrays(JOURNAL, ENTRY));
+        if self.messages {
+            sql.push_str(&WITH_RECIPIENTS.replace("{result}", RESULT));
+        } else {
+            sql.push_str(RESULT);
+        }
+
+        let writes_one_run = self.appends + self.new + usize::from(self.children) == 1;
+        // `IS TRUE` makes the test a hashed subplan. Hash joins are disabled, so a join would be quadratic.
+        let accepted = if writes_one_run { "EXISTS (TABLE done)" } else { "(e.run IN (SELECT run FROM done)) IS TRUE" };
+        let runs = if writes_one_run { "ARRAY[run]" } else { "array_agg(run)" };
+        let entries = if writes_one_run { "entries" } else { "sum(entries)" };
+        sql.replace("{accepted}", accepted).replace("{runs}", runs).replace("{entries}", entries)
+    }
+}
+
+/// How the rows of a part are bound. Either way, each column is one parameter.
+#[derive(Clone, Copy)]
+enum Binding {
+    Scalars,
+    Arrays,
+}
+
+impl Binding {
+    fn for_rows(count: usize) -> Binding {
+        if count > 1 { Binding::Arrays } else { Binding::Scalars }
+    }
+}
+
+/// Numbers the placeholders of one statement.
+struct Placeholders {
+    unused: RangeFrom<u32>,
+}
+
+impl Placeholders {
+    fn new() -> Placeholders {
+        // `$1` is the injected clock: see `NOW`.
+        Placeholders { unused: 2.. }
+    }
+
+    /// Replaces `{rows}` in `part` with a `SELECT` of the next placeholders, one for each of `columns`. For example,
+    /// the scalar columns `run number` may become `SELECT ($2) AS run, ($3) AS number`.
+    fn fill(&mut self, part: &str, columns: &str, binding: Binding) -> String {
+        // In a select list, arrays are unnested in lockstep. In `FROM`, the server would first materialize each one.
+        let unnest = match binding {
+            Binding::Scalars => "",
+            Binding::Arrays => "unnest",
+        };
+        let mut values = Vec::new();
+        for (name, number) in columns.split(' ').zip(&mut self.unused) {
+            values.push(format!("{unnest}(${number}) AS {name}"));
+        }
+        part.replace("{rows}", &format!("SELECT {}", values.join(", ")))
+    }
+
+    fn fill_arrays(&mut self, part: &str, columns: &str) -> String {
+        self.fill(part, columns, Binding::Arrays)
     }
 }

@@ -14,7 +14,7 @@ use saga_model::run::{RunId, RunMap, Timestamp};
 use saga_store::backend::FastWrite;
 use saga_store::working::{ItemKind, LoadedRun};
 use saga_store::{Append, Due, InboxPost, LeaseAction, NewEntry, NewRun, RelatedWrite, WorkerId};
-use sqlx::postgres::{PgArguments, PgHasArrayType};
+use sqlx::postgres::{PgArguments, PgHasArrayType, PgRow};
 use sqlx::{Encode, PgConnection, Postgres, Row, Type};
 use std::time::Duration;
 use uuid::Uuid;
@@ -84,7 +84,8 @@ pub(super) async fn execute(
     clock: Option<Timestamp>,
 ) -> Result<Option<Committed>, Fault> {
     // Collect the rows of each part. Children and messages carry their lease and the run that wrote them.
-    let (mut children, mut messages) = (Vec::new(), Vec::new());
+    let mut children = Vec::new();
+    let mut messages = Vec::new();
     for (append, fast) in appends {
         let lease = fast.claim.map(|claim| (&claim.worker, claim.lease));
         match fast.related {
@@ -96,9 +97,10 @@ pub(super) async fn execute(
     let new = column(new, |new| (*new, new.claim.as_ref().map(|(worker, lease)| (worker, *lease)), new.run));
     let appended = appends.iter().map(|(append, _)| (append.run, append.length, &append.entries));
     let mut entries: Vec<(RunId, u64, &NewEntry)> = Vec::with_capacity(2 * (appends.len() + new.len()));
-    for (run, length, more) in appended.chain(new.iter().chain(&children).map(|(new, ..)| (new.run, 0, &new.entries))) {
+    let created = new.iter().chain(&children).map(|(new, ..)| (new.run, 0, &new.entries));
+    for (run, length, run_entries) in appended.chain(created) {
         // The length is not validated yet, so the sum could overflow.
-        entries.extend((1..).zip(more).map(|(offset, entry)| (run, length.saturating_add(offset), entry)));
+        entries.extend((1..).zip(run_entries).map(|(offset, entry)| (run, length.saturating_add(offset), entry)));
     }
     let taken = appends.iter().flat_map(|(append, _)| append.inbox_taken.iter().map(|number| (append.run, *number)));
     let taken = Vec::from_iter(taken);
@@ -133,8 +135,13 @@ pub(super) async fn execute(
     // The server sends the rows before it commits, so use `fetch_all`, which waits for the commit.
     let rows = query.fetch_all(connection).await?;
     let Some(first) = rows.first() else { return Ok(None) };
-    let recipients = rows.iter().filter(|_| parts.messages).filter_map(|row| run_with_length(row, 3).ok());
-    let (recipients, at) = (recipients.map(|recipient| (recipient.row.run, recipient)).collect(), decode(first, 1)?);
+    let rows_with_recipients: &[PgRow] = if parts.messages { &rows } else { &[] };
+    let recipients = rows_with_recipients
+        .iter()
+        .filter_map(|row| run_with_length(row, 3).ok())
+        .map(|recipient| (recipient.row.run, recipient))
+        .collect();
+    let at = decode(first, 1)?;
     Ok(first.try_get::<Option<Vec<Uuid>>, _>(0)?.map(|accepted| Committed { accepted, at, recipients }))
 }
 
