@@ -66,7 +66,8 @@ pub(crate) fn parse(url: &str) -> Result<Addresses, String> {
     if lists.iter().any(|list| list.len() != 1 && list.len() != count) {
         return Err("expected one port for all hosts, or one for each".to_owned());
     }
-    if lists[0].len() > 1 && lists[0].iter().any(|host| host.is_empty() || host.contains(' ')) {
+    let hosts = &lists[0];
+    if hosts.len() > 1 && hosts.iter().any(|host| host.is_empty() || host.contains(' ')) {
         return Err("separate the servers with one comma and no space, as in `@a:5432,b:5432/database`".to_owned());
     }
     let mut servers: Vec<Address> = Vec::new();
@@ -92,7 +93,7 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
     let Some(("postgres" | "postgresql", rest)) = url.trim_end().split_once("://") else {
         return Err("it must start with `postgres://`".to_owned());
     };
-    let (mut parameters, mut options) = (Parameters::default(), Vec::new());
+    let mut parameters = Parameters::default();
     // sqlx drops a `#` fragment, but libpq does not. Keep it if it may hold a parameter or part of a password.
     let rest = match rest.rsplit_once('#') {
         Some((rest, fragment)) if !fragment.contains(['=', '&', '@']) => {
@@ -103,16 +104,14 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
         }
         _ => rest,
     };
-    // Split `user:password@hosts/database?query`. The colons in a bracketed IPv6 address do not start a port.
+    // Split `user:password@hosts/database?query`.
     let (authority, rest) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
     let (credentials, hosts) = authority.rsplit_once('@').unwrap_or(("", authority));
     let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
     let (database, query) = rest.split_once('?').unwrap_or((rest, ""));
-    let (hosts, ports): (Vec<&str>, Vec<&str>) = hosts
-        .split(',')
-        .map(|host| host.rsplit_once(':').filter(|_| !host.ends_with(']')).unwrap_or((host, "")))
-        .unzip();
-    let (hosts, ports) = (hosts.join(","), if ports.concat().is_empty() { String::new() } else { ports.join(",") });
+    let (hosts, ports): (Vec<&str>, Vec<&str>) = hosts.split(',').map(split_port).unzip();
+    let hosts = hosts.join(",");
+    let ports = if ports.concat().is_empty() { String::new() } else { ports.join(",") };
     let database = database.trim_start_matches('/');
     for (name, value) in
         [("user", user), ("password", password), ("host", &hosts), ("port", &ports), ("dbname", database)]
@@ -121,6 +120,22 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
             parameters.set(name, &decode(value)?);
         }
     }
+    let options = read_query(query, &mut parameters)?;
+    Ok((parameters, options))
+}
+
+/// Splits `host:port`. The port is empty if there is none.
+fn split_port(server: &str) -> (&str, &str) {
+    // The colons in a bracketed IPv6 address, such as `[::1]`, do not start a port.
+    if server.ends_with(']') {
+        return (server, "");
+    }
+    server.rsplit_once(':').unwrap_or((server, ""))
+}
+
+/// Sets the parameters in a URL's query string. Returns the raw `options` pairs, which sqlx parses.
+fn read_query<'q>(query: &'q str, parameters: &mut Parameters) -> Result<Vec<&'q str>, String> {
+    let mut options = Vec::new();
     // An unescaped `?` or `&` turns the rest of a password into a parameter. Messages must not quote such a parameter.
     let mut may_be_secret = query.contains('@');
     for (number, parameter) in (1..).zip(query.split('&').filter(|parameter| !parameter.is_empty())) {
@@ -128,7 +143,8 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
         // As in sqlx, and unlike in libpq, `+` is a space.
         let [name, value] =
             [name, value].map(|text| percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned());
-        if name == "options" || name.starts_with("options[") && name.ends_with(']') {
+        let is_named_option = name.starts_with("options[") && name.ends_with(']');
+        if name == "options" || is_named_option {
             options.push(parameter);
         } else if name == "target_session_attrs" && matches!(value.as_str(), "read-only" | "standby") {
             return Err("the store needs the primary: remove `target_session_attrs`".to_owned());
@@ -145,7 +161,7 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
         }
         may_be_secret |= name.contains("password") || name.contains("secret");
     }
-    Ok((parameters, options))
+    Ok(options)
 }
 
 /// Returns the options that all servers share.
@@ -164,14 +180,40 @@ fn base(parameters: &Parameters, options: &[&str]) -> Result<PgConnectOptions, S
     url.parse().map_err(|error: sqlx::Error| error.to_string())
 }
 
+/// Returns the `SET` statements for the keepalive parameters. There are none with `keepalives=0`.
+fn keepalive_statements(parameters: &Parameters) -> String {
+    if parameters.number("keepalives") == Some(0) {
+        return String::new();
+    }
+    let mut statements = String::new();
+    for (name, setting) in KEEPALIVES {
+        if let Some(value) = parameters.number(name) {
+            statements.push_str(&format!("SET {setting} = {value};"));
+        }
+    }
+    statements
+}
+
+/// Returns the password files in lookup order, or none if a password is given.
+fn password_files(parameters: &Parameters) -> Vec<PathBuf> {
+    if parameters.get("password").is_some() {
+        return Vec::new();
+    }
+    // Like sqlx, and unlike libpq, try the default file even if `passfile` is set.
+    let configured = parameters.get("passfile").map(PathBuf::from);
+    configured.into_iter().chain(passfile::default_path()).collect()
+}
+
 impl Address {
     fn new(
         mut base: PgConnectOptions,
         parameters: &mut Parameters,
         [host, ip, port]: [&str; 3],
     ) -> Result<Address, String> {
-        let hostaddr = (!ip.is_empty()).then(|| ip.parse::<IpAddr>()).transpose();
-        let hostaddr = hostaddr.map_err(|_| "`hostaddr` must be an IP address")?;
+        let hostaddr = match ip {
+            "" => None,
+            _ => Some(ip.parse::<IpAddr>().map_err(|_| "`hostaddr` must be an IP address")?),
+        };
         if let Some(hostaddr) = hostaddr {
             base = base.hostaddr(hostaddr).host(if host.is_empty() || host.starts_with('/') { ip } else { host });
         } else if !host.is_empty() {
@@ -181,20 +223,14 @@ impl Address {
             base = base.port(port.parse().map_err(|_| "the port must be a number up to 65535")?);
         }
         let tls = Tls::new(parameters, base.get_host().starts_with('/'))?;
-        let keepalives = KEEPALIVES
-            .iter()
-            .filter(|_| parameters.number("keepalives") != Some(0))
-            .filter_map(|(name, setting)| Some(format!("SET {setting} = {};", parameters.number(name)?)));
         let timeout = parameters.number("connect_timeout").filter(|seconds| *seconds > 0);
-        // Like sqlx, and unlike libpq, try the default file even if `passfile` is set.
-        let passfiles = parameters.get("passfile").map(PathBuf::from).into_iter().chain(passfile::default_path());
         Ok(Address {
             tls,
             auth: RequiredAuth::new(parameters)?,
             base,
             timeout: timeout.map(|seconds| Duration::from_secs(seconds.into())),
-            keepalives: keepalives.collect(),
-            passfiles: passfiles.filter(|_| parameters.get("password").is_none()).collect(),
+            keepalives: keepalive_statements(parameters),
+            passfiles: password_files(parameters),
             hostaddr,
         })
     }

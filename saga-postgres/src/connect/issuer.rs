@@ -123,7 +123,8 @@ impl ServerCertVerifier for Verifier {
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let (parsed, mut roots) = (ParsedCertificate::try_from(certificate)?, RootCertStore::empty());
+        let parsed = ParsedCertificate::try_from(certificate)?;
+        let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(self.roots.iter().cloned());
         // rustls has no variant for this error, and reports it only after it has checked the validity period.
         let is_root =

@@ -29,7 +29,8 @@ pub(super) struct RequiredAuth {
 impl RequiredAuth {
     pub(super) fn new(parameters: &Parameters) -> Result<Option<RequiredAuth>, String> {
         let Some(list) = parameters.get("require_auth") else { return Ok(None) };
-        let (source, is_negated) = (parameters.source("require_auth").to_owned(), list.starts_with('!'));
+        let source = parameters.source("require_auth").to_owned();
+        let is_negated = list.starts_with('!');
         let names = list.split(',').map(|name| if is_negated { name.strip_prefix('!') } else { Some(name) });
         let names: Option<Vec<&str>> = names.map(|name| name.filter(|name| METHODS.contains(name))).collect();
         let Some(names) = names else {
@@ -91,7 +92,8 @@ async fn exchange(stream: &mut impl Stream, body: &[u8]) -> io::Result<Challenge
     stream.write_all(&[length.to_be_bytes().as_slice(), body].concat()).await?;
     stream.flush().await?;
     let unexpected = || io::Error::other("expected an authentication message of PostgreSQL");
-    let (tag, length) = (stream.read_u8().await?, stream.read_u32().await? as usize);
+    let tag = stream.read_u8().await?;
+    let length = stream.read_u32().await? as usize;
     let mut body = vec![0; length.checked_sub(4).filter(|length| *length <= MAX_MESSAGE).ok_or_else(unexpected)?];
     stream.read_exact(&mut body).await?;
     match (tag, body.split_first_chunk()) {

@@ -121,9 +121,12 @@ pub(super) fn seems_to_protect(name: &str, value: &str) -> bool {
     const DEMANDS: [&str; 5] = ["require", "required", "verify-ca", "verify-full", "scram-sha-256"];
     const WAIVERS: [&str; 9] =
         ["0", "false", "off", "no", "disable", "allow", "prefer", "accept_invalid_certs", "nonvalidatingfactory"];
-    let (name, value) = (name.to_ascii_lowercase(), value.to_ascii_lowercase());
+    let name = name.to_ascii_lowercase();
+    let value = value.to_ascii_lowercase();
     let is_waived = WAIVERS.contains(&value.trim_start_matches("org.postgresql.ssl."));
-    DEMANDS.contains(&value.replace('_', "-").as_str()) || !is_waived && IN_NAMES.iter().any(|part| name.contains(part))
+    let is_demand = DEMANDS.contains(&value.replace('_', "-").as_str());
+    let has_security_name = IN_NAMES.iter().any(|part| name.contains(part));
+    is_demand || (has_security_name && !is_waived)
 }
 
 fn is_among(values: &[&str], value: &str) -> bool {
@@ -149,8 +152,10 @@ impl Parameters {
         if matches!((name, value), ("ssl" | "requiressl", "true" | "1")) {
             // libpq lets these older spellings downgrade `verify-ca` or `verify-full`. Keep the stricter mode instead.
             let mode = self.get("sslmode").map(str::to_owned).or_else(|| std::env::var("PGSSLMODE").ok());
-            return mode.is_some_and(|mode| mode.to_ascii_lowercase().starts_with("verify"))
-                || self.insert(name, "sslmode", "require");
+            if mode.is_some_and(|mode| mode.to_ascii_lowercase().starts_with("verify")) {
+                return true;
+            }
+            return self.insert(name, "sslmode", "require");
         }
         self.insert(name, name, value)
     }
@@ -207,7 +212,8 @@ impl Parameters {
     /// Rejects unsupported security parameters that libpq would apply in one of `scopes`, and warns about the others.
     pub(super) fn check_protections(&mut self, scopes: &[Scope]) -> Result<(), String> {
         for (name, _, support) in PARAMETERS {
-            let (Protects(values, scope, advice), Some(value)) = (support, self.get(name)) else { continue };
+            let Protects(values, scope, advice) = support else { continue };
+            let Some(value) = self.get(name) else { continue };
             if is_among(values, value) {
                 continue;
             }

@@ -26,22 +26,33 @@ pub(super) fn password(path: &Path, server: &PgConnectOptions) -> Option<String>
     find(&String::from_utf8_lossy(&std::fs::read(path).ok()?), server)
 }
 
+/// Returns the password of the first line `host:port:database:user:password` that matches the server.
 fn find(file: &str, server: &PgConnectOptions) -> Option<String> {
-    let (host, user) = (server.get_host().trim_matches(['[', ']']), server.get_username());
-    let (port, database) = (server.get_port().to_string(), server.get_database().unwrap_or(user));
+    let host = server.get_host().trim_matches(['[', ']']);
+    let port = server.get_port().to_string();
+    let user = server.get_username();
+    let database = server.get_database().unwrap_or(user);
     let matches = |field: &str, value: &str| field == "*" || field == value;
-    let is_host = |field: &str| matches(field, host) || field == "localhost" && host.starts_with('/');
-    file.lines().filter(|line| !line.starts_with('#')).find_map(|line| match &fields(line)[..] {
-        [h, p, d, u, password @ ..] if is_host(h) && matches(p, &port) && matches(d, database) && matches(u, user) => {
-            (!password.is_empty()).then(|| password.join(":"))
+    for line in file.lines().filter(|line| !line.starts_with('#')) {
+        let line_fields = fields(line);
+        let [host_field, port_field, database_field, user_field, password @ ..] = &line_fields[..] else { continue };
+        // `localhost` also stands for a Unix socket, whose host is a path.
+        let matches_socket = host_field == "localhost" && host.starts_with('/');
+        let matches_host = matches(host_field, host) || matches_socket;
+        let matches_server = matches_host && matches(port_field, &port);
+        let matches_login = matches(database_field, database) && matches(user_field, user);
+        if matches_server && matches_login && !password.is_empty() {
+            return Some(password.join(":"));
         }
-        _ => None,
-    })
+    }
+    None
 }
 
 /// Splits at `:`. A backslash escapes the next character.
 fn fields(line: &str) -> Vec<String> {
-    let (mut fields, mut field, mut characters) = (Vec::new(), String::new(), line.chars());
+    let mut fields = Vec::new();
+    let mut field = String::new();
+    let mut characters = line.chars();
     while let Some(character) = characters.next() {
         match character {
             ':' => fields.push(std::mem::take(&mut field)),

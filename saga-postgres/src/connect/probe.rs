@@ -78,7 +78,8 @@ impl Probe {
     ) -> io::Result<PgConnectOptions> {
         let Address { tls, auth, .. } = address;
         let has_root = cfg!(feature = "tls-no-provider") && tls.has_root_for(&options);
-        if !has_root && auth.is_none() && tls.tls13.is_none() {
+        let needs_probe = has_root || auth.is_some() || tls.tls13.is_some();
+        if !needs_probe {
             return Ok(options);
         }
         let server = (host(&options).to_owned(), options.get_port());
@@ -119,10 +120,19 @@ fn host(options: &PgConnectOptions) -> &str {
     options.get_host().trim_matches(['[', ']'])
 }
 
+/// Returns the directory of the server's Unix socket, or `None` for a TCP connection.
+#[cfg(unix)]
+fn socket_folder(options: &PgConnectOptions) -> Option<std::path::PathBuf> {
+    match options.get_socket() {
+        Some(folder) => Some(folder.clone()),
+        None if host(options).starts_with('/') => Some(host(options).into()),
+        None => None,
+    }
+}
+
 async fn probe(address: &Address, options: &PgConnectOptions) -> io::Result<Findings> {
     #[cfg(unix)]
-    if let Some(folder) = options.get_socket().cloned().or(host(options).starts_with('/').then(|| host(options).into()))
-    {
+    if let Some(folder) = socket_folder(options) {
         let socket = tokio::net::UnixStream::connect(folder.join(format!(".s.PGSQL.{}", options.get_port()))).await?;
         return unencrypted(socket, address, options).await;
     }
@@ -158,7 +168,7 @@ async fn close(mut stream: impl Stream) {
 #[cfg(not(feature = "tls-no-provider"))]
 async fn encrypted(socket: TcpStream, address: &Address, options: &PgConnectOptions) -> io::Result<Findings> {
     let requires_tls = !matches!(options.get_ssl_mode(), PgSslMode::Prefer);
-    let auth = address.auth.as_ref().filter(|_| requires_tls).map(|auth| &auth.source);
+    let auth = if requires_tls { address.auth.as_ref().map(|auth| &auth.source) } else { None };
     match address.tls.tls13.as_ref().or(auth) {
         Some(source) => Err(io::Error::other(format!("checking `{source}` needs the feature `postgres-tls`"))),
         None => unencrypted(socket, address, options).await,
@@ -169,7 +179,8 @@ async fn encrypted(socket: TcpStream, address: &Address, options: &PgConnectOpti
 async fn encrypted(mut socket: TcpStream, address: &Address, options: &PgConnectOptions) -> io::Result<Findings> {
     use super::issuer;
 
-    let (Address { tls, auth, .. }, peer) = (address, socket.peer_addr()?.ip());
+    let Address { tls, auth, .. } = address;
+    let peer = socket.peer_addr()?.ip();
     if !issuer::request_tls(&mut socket).await? {
         return unencrypted(socket, address, options).await;
     }
@@ -183,7 +194,9 @@ async fn encrypted(mut socket: TcpStream, address: &Address, options: &PgConnect
     };
     let session = stream.get_ref().1;
     let is_tls13 = session.protocol_version() == Some(tokio_rustls::rustls::ProtocolVersion::TLSv1_3);
-    if let Some(source) = tls.tls13.as_ref().filter(|_| !is_tls13) {
+    if let Some(source) = &tls.tls13
+        && !is_tls13
+    {
         return Err(io::Error::other(format!("`{source}` requires TLS 1.3, which the server does not support")));
     }
     if let Some(auth) = auth {
@@ -209,7 +222,7 @@ impl Findings {
         let weaker = |mode, warning: &str| Findings {
             mode: Some(mode),
             alias: None,
-            unenforced: Vec::from_iter(address.tls.has_root_for(options).then(|| "sslrootcert".to_owned())),
+            unenforced: if address.tls.has_root_for(options) { vec!["sslrootcert".to_owned()] } else { Vec::new() },
             warnings: vec![warning.to_owned()],
         };
         // sqlx sends the name that it verifies as SNI, and a router needs the URL's. An IP address is never sent.

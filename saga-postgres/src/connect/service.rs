@@ -21,7 +21,8 @@ pub(super) fn settings(service: &str) -> Vec<(String, String)> {
 }
 
 fn find(file: &str, service: &str) -> Option<Vec<(String, String)>> {
-    let (mut lines, heading) = (file.lines().map(str::trim), format!("[{service}]"));
+    let mut lines = file.lines().map(str::trim);
+    let heading = format!("[{service}]");
     lines.find(|line| line.starts_with(&heading))?;
     let settings = lines.take_while(|line| !line.starts_with('[')).filter_map(|line| line.split_once('='));
     Some(settings.map(|(name, value)| (name.trim().to_owned(), value.trim().to_owned())).collect())

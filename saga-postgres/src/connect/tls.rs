@@ -112,71 +112,113 @@ fn verifies(mode: PgSslMode) -> bool {
     matches!(mode, PgSslMode::VerifyCa | PgSslMode::VerifyFull)
 }
 
+/// Applies the two parameters that can raise the mode to `verify-full`: Prisma's `sslaccept`, and `channel_binding`.
+/// Returns the resulting mode, and the parameter that raised it.
+fn raise_mode(parameters: &mut Parameters, mut mode: PgSslMode) -> Result<(PgSslMode, Option<String>), String> {
+    let mut raised_for = None;
+    if parameters.is("sslaccept", "strict") && !matches!(mode, PgSslMode::Disable) {
+        mode = PgSslMode::VerifyFull;
+        raised_for = Some("sslaccept".to_owned());
+    } else if parameters.get("sslaccept").is_some() {
+        parameters.ignore("sslaccept", "`sslmode` decides whether the server is verified");
+    }
+    // Channel binding authenticates the server of each connection. sqlx does not support it, and a probe would not
+    // protect the other connections, so verify the certificate instead.
+    if parameters.is("channel_binding", "require") {
+        let source = parameters.source("channel_binding").to_owned();
+        if matches!(mode, PgSslMode::Disable) {
+            return Err(format!("`{source}` needs an encrypted connection: use TCP and `sslmode=verify-full`"));
+        }
+        parameters.warnings.insert(format!(
+            "the driver does not support `{source}`: the store authenticates the server with `sslmode=verify-full` instead"
+        ));
+        if !matches!(mode, PgSslMode::VerifyFull) {
+            mode = PgSslMode::VerifyFull;
+            raised_for = Some(source);
+        }
+    }
+    Ok((mode, raised_for))
+}
+
+/// Returns the scopes of the security parameters that libpq applies to a TCP connection in this mode.
+fn tcp_scopes(mode: PgSslMode) -> &'static [Scope] {
+    match mode {
+        PgSslMode::Disable | PgSslMode::Allow => &[],
+        PgSslMode::Prefer | PgSslMode::Require => &[Scope::Encrypted],
+        PgSslMode::VerifyCa | PgSslMode::VerifyFull => &[Scope::Encrypted, Scope::Verified],
+    }
+}
+
+/// Fails if the application has enabled the store's TLS feature, but none of sqlx's. `sslmode=prefer` would then never
+/// encrypt.
+fn check_driver_has_tls() -> Result<(), String> {
+    let driver_lacks_tls = cfg!(feature = "tls-no-provider") && !sqlx_core::net::tls::available();
+    if driver_lacks_tls {
+        return Err(
+            "sqlx has no TLS: enable one of its features, such as `tls-rustls-aws-lc-rs-native-roots`".to_owned()
+        );
+    }
+    Ok(())
+}
+
+/// Rejects or warns about the cases in which the store would accept more certificates than the user expects.
+fn check_root(parameters: &mut Parameters, mode: PgSslMode, root: Option<&str>) -> Result<(), String> {
+    if root.is_some()
+        && let Some(list) = default_file("root.crl")
+    {
+        return Err(format!("libpq would check the revocation list {list}, and `sslcrl` is not supported"));
+    }
+    let warning = match (mode, root) {
+        (PgSslMode::VerifyCa, None) => {
+            Some("without `sslrootcert`, `sslmode=verify-ca` accepts any certificate that the system trusts")
+        }
+        (_, Some(_)) if !cfg!(feature = "tls-no-provider") => {
+            Some("without the feature `postgres-tls`, the system's roots are trusted as much as `sslrootcert`")
+        }
+        _ => None,
+    };
+    parameters.warnings.extend(warning.map(str::to_owned));
+    Ok(())
+}
+
+/// Returns the parameter that requires TLS 1.3, if there is one and it applies to connections in these scopes.
+fn tls13_source(parameters: &mut Parameters, scopes: &[Scope]) -> Option<String> {
+    if !parameters.is(MIN_VERSION, "TLSv1.3") {
+        return None;
+    }
+    if !scopes.contains(&Scope::Encrypted) {
+        parameters.ignore(MIN_VERSION, "the connection is not encrypted");
+        return None;
+    }
+    Some(parameters.source(MIN_VERSION).to_owned())
+}
+
 impl Tls {
+    /// Derives the settings for one server. Fails if the store cannot provide the security that the parameters ask for,
+    /// and adds a warning to `parameters` for each one that it ignores.
     pub(super) fn new(parameters: &mut Parameters, is_socket: bool) -> Result<Tls, String> {
-        let (mut mode, root) = if is_socket { (PgSslMode::Disable, None) } else { mode_and_root(parameters)? };
-        // Two parameters can raise the mode to `verify-full`: Prisma's `sslaccept`, and `channel_binding`.
-        let mut raised_for = None;
-        if parameters.is("sslaccept", "strict") && !matches!(mode, PgSslMode::Disable) {
-            (mode, raised_for) = (PgSslMode::VerifyFull, Some("sslaccept".to_owned()));
-        } else if parameters.get("sslaccept").is_some() {
-            parameters.ignore("sslaccept", "`sslmode` decides whether the server is verified");
-        }
-        // Channel binding authenticates the server of each connection. sqlx does not support it, and a probe would not
-        // protect the other connections, so verify the certificate instead.
-        if parameters.is("channel_binding", "require") {
-            let source = parameters.source("channel_binding").to_owned();
-            if matches!(mode, PgSslMode::Disable) {
-                return Err(format!("`{source}` needs an encrypted connection: use TCP and `sslmode=verify-full`"));
-            }
-            parameters.warnings.insert(format!(
-                "the driver does not support `{source}`: the store authenticates the server with `sslmode=verify-full` instead"
-            ));
-            if !matches!(mode, PgSslMode::VerifyFull) {
-                (mode, raised_for) = (PgSslMode::VerifyFull, Some(source));
-            }
-        }
+        let (mode, root) = if is_socket { (PgSslMode::Disable, None) } else { mode_and_root(parameters)? };
+        let (mode, raised_for) = raise_mode(parameters, mode)?;
         if matches!(mode, PgSslMode::Allow | PgSslMode::Prefer) && parameters.get("sslrootcert").is_some() {
             parameters.ignore("sslrootcert", "set `sslmode=verify-full` to verify the server");
         }
-        let root = root.filter(|_| verifies(mode));
+        let root = if verifies(mode) { root } else { None };
+
         // The mode is now final. Reject the unsupported security parameters that libpq would apply in it.
-        let scopes: &[Scope] = match mode {
-            _ if is_socket => &[Scope::Socket],
-            PgSslMode::Disable | PgSslMode::Allow => &[],
-            PgSslMode::Prefer | PgSslMode::Require => &[Scope::Encrypted],
-            PgSslMode::VerifyCa | PgSslMode::VerifyFull => &[Scope::Encrypted, Scope::Verified],
-        };
+        let scopes: &[Scope] = if is_socket { &[Scope::Socket] } else { tcp_scopes(mode) };
         parameters.check_protections(scopes)?;
-        // The application asked for TLS, but left it out of sqlx, where `sslmode=prefer` would then never encrypt.
-        let driver_lacks_tls = cfg!(feature = "tls-no-provider") && !sqlx_core::net::tls::available();
-        if driver_lacks_tls && scopes.contains(&Scope::Encrypted) {
-            return Err(
-                "sqlx has no TLS: enable one of its features, such as `tls-rustls-aws-lc-rs-native-roots`".to_owned()
-            );
+        let may_encrypt = scopes.contains(&Scope::Encrypted);
+        if may_encrypt {
+            check_driver_has_tls()?;
         }
-        if let Some(list) = root.as_ref().and_then(|_| default_file("root.crl")) {
-            return Err(format!("libpq would check the revocation list {list}, and `sslcrl` is not supported"));
-        }
-        let warning = match (mode, &root) {
-            (PgSslMode::VerifyCa, None) => {
-                Some("without `sslrootcert`, `sslmode=verify-ca` accepts any certificate that the system trusts")
-            }
-            (_, Some(_)) if !cfg!(feature = "tls-no-provider") => {
-                Some("without the feature `postgres-tls`, the system's roots are trusted as much as `sslrootcert`")
-            }
-            _ => None,
-        };
-        parameters.warnings.extend(warning.map(str::to_owned));
-        let (certificate, key) = if scopes.contains(&Scope::Encrypted) { identity(parameters)? } else { (None, None) };
-        let tls13 = parameters.is(MIN_VERSION, "TLSv1.3").then(|| parameters.source(MIN_VERSION).to_owned());
-        if tls13.is_some() && !scopes.contains(&Scope::Encrypted) {
-            parameters.ignore(MIN_VERSION, "the connection is not encrypted");
-        }
+        check_root(parameters, mode, root.as_deref())?;
+
+        let (certificate, key) = if may_encrypt { identity(parameters)? } else { (None, None) };
+        let tls13 = tls13_source(parameters, scopes);
         Ok(Tls {
             mode,
             raised_for,
-            tls13: tls13.filter(|_| scopes.contains(&Scope::Encrypted)),
+            tls13,
             #[cfg(feature = "tls-no-provider")]
             is_strict: parameters.is("sslmode", "verify-ca"),
             #[cfg(feature = "tls-no-provider")]
@@ -195,7 +237,10 @@ impl Tls {
     /// Reads the current root certificates, if a connection with these options must be verified against them.
     #[cfg(feature = "tls-no-provider")]
     pub(super) fn root_for(&self, options: &PgConnectOptions) -> std::io::Result<Option<Vec<u8>>> {
-        self.root.as_deref().filter(|_| self.has_root_for(options)).map(read).transpose()
+        if !self.has_root_for(options) {
+            return Ok(None);
+        }
+        self.root.as_deref().map(read).transpose()
     }
 
     /// Reads the client's current certificate and key.
@@ -225,26 +270,39 @@ impl Tls {
         options.ssl_mode(self.mode)
     }
 
+    /// Returns advice if the text of a connection error shows that one of the configured files cannot be opened.
+    fn unreadable_file_advice(&self, error_text: &str) -> Option<String> {
+        for (name, source) in [("sslrootcert", &self.root), ("sslcert", &self.certificate), ("sslkey", &self.key)] {
+            let Some(path) = source.as_ref().filter(|source| !is_inline(source)) else { continue };
+            let Err(cause) = std::fs::File::open(path) else { continue };
+            if error_text.contains(&cause.to_string()) {
+                // Do not print the `sslkey` value: malformed inline PEM is treated as a path, so it may be the key
+                // itself.
+                let location = if name == "sslkey" { String::new() } else { format!(" at {path}") };
+                return Some(format!("cannot read `{name}`{location}"));
+            }
+        }
+        None
+    }
+
+    /// Returns advice if the server failed verification after a parameter raised the mode to `verify-full`.
+    fn raised_mode_advice(&self, error_text: &str) -> Option<String> {
+        let source = self.raised_for.as_ref()?;
+        let is_server_error = error_text.contains("peer certificate") || error_text.contains("does not support TLS");
+        if !is_server_error {
+            return None;
+        }
+        Some(format!(
+            "in place of `{source}`, the store verifies the server's certificate and name, as with `sslmode=verify-full`. \
+             Add `sslrootcert=FILE` with the certificate's issuer, and connect by a name in the certificate. Or remove \
+             `{source}`, to verify only what `sslmode` asks for"
+        ))
+    }
+
     /// Adds advice to a connection error, naming the relevant parameter.
     pub(super) fn explain(&self, error: sqlx::Error) -> sqlx::Error {
         let text = error.to_string();
-        let files = [("sslrootcert", &self.root), ("sslcert", &self.certificate), ("sslkey", &self.key)];
-        let unreadable = files.into_iter().find_map(|(name, path)| {
-            let path = path.as_ref().filter(|path| !is_inline(path))?;
-            let cause = std::fs::File::open(path).err()?;
-            // Do not print the `sslkey` value: malformed inline PEM is treated as a path, so it may be the key itself.
-            let location = if name == "sslkey" { String::new() } else { format!(" at {path}") };
-            text.contains(&cause.to_string()).then(|| format!("cannot read `{name}`{location}"))
-        });
-        let is_server_error = text.contains("peer certificate") || text.contains("does not support TLS");
-        let raised = self.raised_for.as_ref().filter(|_| is_server_error).map(|source| {
-            format!(
-                "in place of `{source}`, the store verifies the server's certificate and name, as with `sslmode=verify-full`. \
-                 Add `sslrootcert=FILE` with the certificate's issuer, and connect by a name in the certificate. Or remove \
-                 `{source}`, to verify only what `sslmode` asks for"
-            )
-        });
-        let advice = unreadable.or(raised);
+        let advice = self.unreadable_file_advice(&text).or_else(|| self.raised_mode_advice(&text));
         let advice = match &advice {
             Some(advice) => advice,
             None if text.contains("UnsupportedCertVersion") => "certificates must be of X.509 version 3",
