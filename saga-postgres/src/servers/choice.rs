@@ -29,8 +29,9 @@ pub(super) struct Choice {
 
 impl Choice {
     pub(super) fn matches(&self, report: &Report) -> bool {
-        (report.system, report.timeline) == (self.system, Some(self.timeline))
-            && (report.is_synchronous || !self.replicated)
+        let is_same_history = report.system == self.system && report.timeline == Some(self.timeline);
+        let lacks_standby = self.replicated && !report.is_synchronous;
+        is_same_history && !lacks_standby
     }
 }
 
@@ -52,17 +53,25 @@ impl Chooser {
 
     /// Fails if no server is safe to use at the moment.
     pub(super) fn choose(&mut self) -> Result<Choice, StoreError> {
-        let chosen = self.best().and_then(|best| match (best, self.newest) {
-            (Some((choice, report)), _) => {
-                self.newest = Some(choice);
-                self.check_safety(choice, &report).map(|()| choice)
-            }
-            // Keep the current primary if its probe failed: the failure may be transient, and connections may work.
-            (None, Some(newest)) if !self.is_refused && self.answers[newest.index].report.is_err() => Ok(newest),
-            (None, _) => Err(StoreError::Unavailable(self.no_primary_message())),
-        });
+        let chosen = self.try_choose();
         self.is_refused = chosen.is_err();
         chosen
+    }
+
+    fn try_choose(&mut self) -> Result<Choice, StoreError> {
+        if let Some((choice, report)) = self.best()? {
+            self.newest = Some(choice);
+            self.check_safety(choice, &report)?;
+            return Ok(choice);
+        }
+        // Keep the current primary if its probe failed: the failure may be transient, and connections may work.
+        if let Some(newest) = self.newest
+            && !self.is_refused
+            && self.answers[newest.index].report.is_err()
+        {
+            return Ok(newest);
+        }
+        Err(StoreError::Unavailable(self.no_primary_message()))
     }
 
     /// Returns the responding primary with the highest timeline, if any.
@@ -76,28 +85,13 @@ impl Chooser {
                 self.describe()
             )));
         }
-        // Find the highest timeline in our cluster. It must not be below one that was seen before.
-        let is_ours = |report: &Report| self.newest.is_none_or(|newest| newest.system == report.system);
-        let highest =
-            reports.iter().filter(|(_, report)| is_ours(report)).filter_map(|(_, report)| report.timeline).max();
-        let Some(timeline) = highest.filter(|highest| self.newest.is_none_or(|newest| *highest >= newest.timeline))
-        else {
-            return match self.newest {
-                Some(newest) if reports.iter().any(|(_, report)| report.timeline.is_some()) => {
-                    Err(StoreError::Replaced(format!(
-                        "the store has seen timeline {}, but only an older or unrelated primary responds ({}). Wait for the failover; \
-                         after a restore, restart the program",
-                        newest.timeline,
-                        self.describe()
-                    )))
-                }
-                _ => Ok(None),
-            };
-        };
+        let Some(timeline) = self.highest_timeline(&reports)? else { return Ok(None) };
         // Several hosts may report that timeline. Keep the current primary if it is among them. Otherwise they must all
         // be the same server, which equal start times show.
-        let top: Vec<&(usize, &Report)> =
-            reports.iter().filter(|(_, report)| is_ours(report) && report.timeline == Some(timeline)).collect();
+        let top: Vec<&(usize, &Report)> = reports
+            .iter()
+            .filter(|(_, report)| self.is_in_cluster(report) && report.timeline == Some(timeline))
+            .collect();
         let is_current = |index| self.newest.is_some_and(|newest| (newest.index, newest.timeline) == (index, timeline));
         let current = top.iter().find(|(index, _)| is_current(*index));
         if current.is_none() && top.windows(2).any(|pair| pair[0].1.started != pair[1].1.started) {
@@ -106,9 +100,35 @@ impl Chooser {
                 self.describe()
             )));
         }
-        Ok(current.or(top.first()).map(|&&(index, report)| {
-            (Choice { index, system: report.system, timeline, replicated: self.replicated }, report.clone())
-        }))
+        let Some(&&(index, report)) = current.or(top.first()) else { return Ok(None) };
+        let choice = Choice { index, system: report.system, timeline, replicated: self.replicated };
+        Ok(Some((choice, report.clone())))
+    }
+
+    /// Returns whether a server has the same system identifier as the primaries seen so far.
+    fn is_in_cluster(&self, report: &Report) -> bool {
+        self.newest.is_none_or(|newest| newest.system == report.system)
+    }
+
+    /// Returns the highest timeline in the store's cluster, or `None` if no primary responds. Fails if all responding
+    /// primaries belong to another cluster, or are older than one that was seen before.
+    fn highest_timeline(&self, reports: &[(usize, &Report)]) -> Result<Option<i64>, StoreError> {
+        let in_cluster = reports.iter().filter(|(_, report)| self.is_in_cluster(report));
+        let highest = in_cluster.filter_map(|(_, report)| report.timeline).max();
+        let Some(newest) = self.newest else { return Ok(highest) };
+        if highest.is_some_and(|highest| highest >= newest.timeline) {
+            return Ok(highest);
+        }
+        let has_primary = reports.iter().any(|(_, report)| report.timeline.is_some());
+        if !has_primary {
+            return Ok(None);
+        }
+        Err(StoreError::Replaced(format!(
+            "the store has seen timeline {}, but only an older or unrelated primary responds ({}). Wait for the failover; \
+             after a restore, restart the program",
+            newest.timeline,
+            self.describe()
+        )))
     }
 
     fn check_safety(&self, choice: Choice, report: &Report) -> Result<(), StoreError> {

@@ -67,9 +67,8 @@ impl Servers {
     /// polling keeps all of them from reaching its idle timeout.
     pub(crate) fn shrink_own_pool(&self) {
         let Ok(primary) = self.current.borrow().clone() else { return };
-        if let Some(spare) =
-            (primary.has_own_pool && primary.pool.num_idle() > 1).then(|| primary.pool.try_acquire()).flatten()
-        {
+        let has_spare = primary.has_own_pool && primary.pool.num_idle() > 1;
+        if has_spare && let Some(spare) = primary.pool.try_acquire() {
             self.close_gracefully(spare.detach());
         }
     }

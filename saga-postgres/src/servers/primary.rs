@@ -72,7 +72,8 @@ impl Primary {
     /// Interrupts all requests to this server, and closes the store's own pool.
     pub(super) fn abandon(&self) {
         if self.abandoned.set(()).is_ok() && self.has_own_pool {
-            let (pool, timeout) = (self.pool.clone(), self.timeout);
+            let pool = self.pool.clone();
+            let timeout = self.timeout;
             tokio::spawn(async move { tokio::time::timeout(timeout, pool.close()).await });
         }
     }
@@ -138,7 +139,8 @@ async fn check(choice: Option<Choice>, connection: &mut PgConnection) -> Result<
 }
 
 fn own_pool(server: &Arc<Server>, choice: Option<Choice>, timeout: Duration) -> PgPool {
-    let (options, server) = (server.latest_options(), Arc::clone(server));
+    let options = server.latest_options();
+    let server = Arc::clone(server);
     PgPoolOptions::new()
         .max_connections(8)
         .acquire_timeout(Duration::from_secs(30))

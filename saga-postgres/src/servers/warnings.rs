@@ -64,7 +64,7 @@ fn compare_to_primary(report: &Report, primary: &Report) -> Vec<String> {
             ),
         ),
     ];
-    checks.into_iter().filter_map(|(fails, message)| fails.then_some(message)).collect()
+    checks.into_iter().filter(|(fails, _)| *fails).map(|(_, message)| message).collect()
 }
 
 #[cfg(test)]

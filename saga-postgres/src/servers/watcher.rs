@@ -52,7 +52,8 @@ impl Watcher {
         let (current, receiver) = watch::channel(Ok(Arc::new(primary)));
         let watcher = Arc::new(Watcher { servers, timeout, chooser: Mutex::new(chooser), current });
         for index in 0..watcher.servers.len() {
-            let (watcher, connection) = (Arc::clone(&watcher), connections.next().flatten());
+            let watcher = Arc::clone(&watcher);
+            let connection = connections.next().flatten();
             tokio::spawn(async move {
                 tokio::select! {
                     () = watcher.current.closed() => {}
