@@ -89,11 +89,15 @@ impl PgBackend {
     }
 
     async fn read_registers(&self, range: registers::Range) -> Result<Vec<(String, String)>, StoreError> {
-        let (journals, statements, weight) = (Arc::clone(&self.journals), self.statements(), range.1 as usize);
+        let journals = Arc::clone(&self.journals);
+        let statements = self.statements();
+        let weight = range.1 as usize;
         let claims = Arc::clone(&self.claims);
         let read = move |ranges: Vec<registers::Range>| {
-            let (journals, claims) = (Arc::clone(&journals), Arc::clone(&claims));
-            let (statements, ranges) = (Arc::clone(&statements), Arc::new(ranges));
+            let journals = Arc::clone(&journals);
+            let claims = Arc::clone(&claims);
+            let statements = Arc::clone(&statements);
+            let ranges = Arc::new(ranges);
             let work = work!(connection, [statements, ranges] registers::read(connection, &statements, &ranges));
             async move {
                 let mut connection = journals.lock().await;
@@ -110,13 +114,16 @@ impl PgBackend {
     }
 
     async fn swap_register(&self, swap: registers::Swap) -> Result<bool, StoreError> {
-        let (pool, statements) = (self.pool.clone(), self.statements());
+        let pool = self.pool.clone();
+        let statements = self.statements();
         let swap_all = move |swaps: Vec<registers::Swap>| {
-            let (pool, statements) = (pool.clone(), Arc::clone(&statements));
+            let pool = pool.clone();
+            let statements = Arc::clone(&statements);
             async move {
                 let mut swapped = vec![false; swaps.len()];
                 for round in registers::rounds(swaps) {
-                    let (statements, round) = (Arc::clone(&statements), Arc::new(round));
+                    let statements = Arc::clone(&statements);
+                    let round = Arc::new(round);
                     let work = work!(connection, [statements, round] registers::swap(connection, &statements, &round));
                     pool.perform(work).await?.into_iter().for_each(|index| swapped[index] = true);
                 }
@@ -127,9 +134,12 @@ impl PgBackend {
     }
 
     async fn ended(&self, runs: Vec<RunId>) -> Result<Vec<RunId>, StoreError> {
-        let (journals, statements, weight) = (Arc::clone(&self.journals), self.statements(), runs.len());
+        let journals = Arc::clone(&self.journals);
+        let statements = self.statements();
+        let weight = runs.len();
         let read = move |requests: Vec<Vec<RunId>>| {
-            let (journals, statements) = (Arc::clone(&journals), Arc::clone(&statements));
+            let journals = Arc::clone(&journals);
+            let statements = Arc::clone(&statements);
             let query = Arc::new(Query::EndedRuns(requests.concat()));
             let work = work!(connection, [statements, query] query::query(connection, &statements, &query, None));
             async move {
@@ -154,7 +164,8 @@ impl PgBackend {
     }
 
     async fn trouble(&self, reply: Responder<String>) -> Result<Rows, StoreError> {
-        let (statements, schema_broken) = (self.statements(), self.writer.schema_broken.load(Ordering::Acquire));
+        let statements = self.statements();
+        let schema_broken = self.writer.schema_broken.load(Ordering::Acquire);
         let missing =
             self.pool.perform(work!(connection, [statements] grants::missing(connection, &statements, schema_broken)));
         Ok(reply.with(missing.await?))
@@ -197,7 +208,9 @@ impl Backend for PgBackend {
             TypedQuery::Pauses { .. } | TypedQuery::OtherFingerprints { .. } => Some(&self.leases),
             _ => None,
         };
-        let (statements, clock, query) = (self.statements(), self.reading(), Arc::new(query));
+        let statements = self.statements();
+        let clock = self.reading();
+        let query = Arc::new(query);
         let work = work!(connection, [statements, query] query::query(connection, &statements, &query, clock));
         match dedicated.cloned() {
             Some(dedicated) => Box::pin(in_own_task(async move {
@@ -227,7 +240,9 @@ impl Backend for PgBackend {
             }
             _ => (&self.operators, false),
         };
-        let (statements, clock, mutation) = (self.statements(), self.reading(), Arc::new(mutation));
+        let statements = self.statements();
+        let clock = self.reading();
+        let mutation = Arc::new(mutation);
         let work = work!(connection, [statements, mutation] mutation::apply(connection, &statements, &mutation, clock));
         Box::pin(async move {
             let mut dedicated = dedicated.lock().await;
@@ -237,7 +252,8 @@ impl Backend for PgBackend {
     }
 
     fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>> {
-        let (statements, clock) = (self.statements(), self.reading());
+        let statements = self.statements();
+        let clock = self.reading();
         Box::pin(async move {
             if job.is_repeatable() {
                 let work = work!(connection, [statements, job] run_and_commit(connection, &statements, &job, clock));
@@ -258,7 +274,8 @@ impl Backend for PgBackend {
         Box::pin(async move {
             let has_limits = claim.limits.counts_leases();
             let mut dedicated = self.claims.lock().await;
-            let (statements, clock) = (self.statements(), self.reading());
+            let statements = self.statements();
+            let clock = self.reading();
             // Other workers' leases are compared with this time. It leaves out a recent jump of the clock, which would
             // otherwise expire all of them at once.
             let lease_time = match (self.clock.as_deref().zip(clock), self.lease_clock.cached()) {
@@ -271,7 +288,9 @@ impl Backend for PgBackend {
                     self.lease_clock.observe(now.map_err(Fault::into_store_error)?, claim.lease)
                 }
             };
-            let (cursor, backlog, claim) = (self.cursor.clone(), self.backlog.clone(), Arc::new(claim));
+            let cursor = self.cursor.clone();
+            let backlog = self.backlog.clone();
+            let claim = Arc::new(claim);
             let work = work!(connection, [statements, cursor, backlog, claim] {
                 Claimer { connection, statements: &statements, cursor: &cursor, claim: &claim, clock, lease_time }
                     .run(&backlog)
@@ -286,7 +305,8 @@ impl Backend for PgBackend {
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
         let worker = worker.clone();
         Box::pin(async move {
-            let (statements, clock) = (self.statements(), self.reading());
+            let statements = self.statements();
+            let clock = self.reading();
             let work =
                 work!(connection, [statements, worker] workers::renew(connection, &statements, &worker, lease, clock));
             let leases = self.leases.lock().await.perform(work).await.map_err(Fault::into_store_error)?;
@@ -305,7 +325,10 @@ impl Backend for PgBackend {
     }
 
     fn updates(&self) -> Option<RunUpdates> {
-        self.notifier.as_ref().filter(|_| !self.servers.is_pool_only).map(Notifier::updates)
+        if self.servers.is_pool_only {
+            return None;
+        }
+        self.notifier.as_ref().map(Notifier::updates)
     }
 
     fn publish(&self, runs: &[RunId]) {

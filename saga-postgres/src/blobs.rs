@@ -23,7 +23,8 @@ const REMOVE: &str = "DELETE FROM {schema}.saga_blobs WHERE run = $1 AND written
 
 impl BlobStore for PgStore {
     fn put(&self, run: RunId, digest: &str, bytes: Vec<u8>) -> StoreFuture<'_, ()> {
-        let (digest, now) = (digest.to_owned(), self.backend().reading().map(Timestamptz));
+        let digest = digest.to_owned();
+        let now = self.backend().reading().map(Timestamptz);
         self.backend().execute(&PUT, move |insert| insert.bind(run.0).bind(&digest).bind(now).bind(&bytes))
     }
 

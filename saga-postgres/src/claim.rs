@@ -103,7 +103,8 @@ static SCAN: LazyLock<String> = LazyLock::new(|| {
 
 /// Leases the runs of each range that have its tenant, stage and priority, up to its last position: `$11` to `$15`.
 static CLAIM_SHARES: LazyLock<String> = LazyLock::new(|| {
-    let (stage, lease) = (Stage::SQL, &*LEASE);
+    let stage = Stage::SQL;
+    let lease = &*LEASE;
     format!(
         "{RANGES},
          front AS MATERIALIZED (
@@ -137,7 +138,8 @@ pub(crate) struct Claimer<'a> {
 
 impl Claimer<'_> {
     pub(crate) async fn run(mut self, backlog: &Backlog) -> Result<Vec<Claimed>, Fault> {
-        let (claim, now) = (self.claim, self.clock.unwrap_or(self.lease_time));
+        let claim = self.claim;
+        let now = self.clock.unwrap_or(self.lease_time);
         if claim.limits.is_none()
             && !backlog.has_any(&claim.definitions)
             && let Some(claimed) = self.claim_all().await?
@@ -183,7 +185,7 @@ impl Claimer<'_> {
                 claimed.extend(self.decode_or_quarantine(run, row, at).await?);
             }
         }
-        Ok(fits.then_some(claimed))
+        Ok(if fits { Some(claimed) } else { None })
     }
 
     async fn decode_or_quarantine(&mut self, run: RunId, row: &PgRow, at: Timestamp) -> Result<Option<Claimed>, Fault> {
@@ -234,10 +236,11 @@ impl Queues for Claimer<'_> {
             .bind(column(shares, |share| share.priority.name()));
         let mut taken: Vec<Vec<Taken>> = vec![Vec::new(); shares.len()];
         for row in &statement.fetch_all(&mut *self.connection).await? {
-            let (run, due, (number, at)): (_, _, (usize, _)) =
-                (decode(row, 0)?, decode(row, RunRow::WIDTH)?, decode(row, RANGE_COLUMN)?);
+            let run = decode(row, 0)?;
+            let due = decode(row, RunRow::WIDTH)?;
+            let (range_number, at): (usize, _) = decode(row, RANGE_COLUMN)?;
             let claimed = self.decode_or_quarantine(run, row, at).await?;
-            taken.get_mut(number - 1).ok_or(sqlx::Error::RowNotFound)?.push(((due, run), claimed));
+            taken.get_mut(range_number - 1).ok_or(sqlx::Error::RowNotFound)?.push(((due, run), claimed));
         }
         taken.iter_mut().for_each(|runs| runs.sort_by_key(|(position, _)| *position));
         Ok(taken)
@@ -247,8 +250,10 @@ impl Queues for Claimer<'_> {
 /// Decodes the arrays of one row of [`SCAN`], which are null if the range is empty.
 fn decode_due(row: &PgRow) -> Result<Vec<DueRun>, sqlx::Error> {
     let Some(dues) = row.try_get::<Option<Vec<Timestamptz>>, _>(0)? else { return Ok(Vec::new()) };
-    let (runs, tenants): (Vec<Uuid>, Vec<String>) = (row.try_get(1)?, row.try_get(2)?);
-    let (stages, priorities): (Vec<String>, Vec<String>) = (row.try_get(3)?, row.try_get(4)?);
+    let runs: Vec<Uuid> = row.try_get(1)?;
+    let tenants: Vec<String> = row.try_get(2)?;
+    let stages: Vec<String> = row.try_get(3)?;
+    let priorities: Vec<String> = row.try_get(4)?;
     let positions = dues.into_iter().zip(runs).map(|(due, run)| (due.0, RunId(run)));
     let run = |((position, tenant), (stage, priority)): (_, (String, String))| {
         Some(DueRun::new(position, tenant, Stage::named(&stage)?, Priority::named(&priority)?))

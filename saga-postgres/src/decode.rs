@@ -35,7 +35,7 @@ impl<'r> Row<'r> {
     fn get<T: Decode<'r, Postgres> + Type<Postgres>>(&self, index: usize) -> Option<T> {
         let value = self.row.try_get_raw(self.first + index).ok()?;
         let is_compatible = T::compatible(&value.type_info());
-        is_compatible.then(|| T::decode(value).ok())?
+        if is_compatible { T::decode(value).ok() } else { None }
     }
 }
 

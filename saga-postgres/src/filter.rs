@@ -71,7 +71,9 @@ impl Filtered {
     /// Picks the variant for the query, and binds its parameters.
     pub(crate) fn query(&'static self, statements: &Statements, query: &RunQuery) -> Statement {
         let RunQuery { filter, labels, listed, access, after, .. } = query;
-        let (mut firsts, mut lasts, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
+        let mut firsts = Vec::new();
+        let mut lasts = Vec::new();
+        let mut numbers = Vec::new();
         for (label, number) in labels.iter().zip(1_i64..) {
             // Add an empty range, so that a filter without ranges is counted too, and matches no run.
             for (first, last) in label.ranges().iter().map(|(first, last)| (&**first, &**last)).chain([("b", "a")]) {
@@ -80,14 +82,10 @@ impl Filtered {
                 numbers.push(number);
             }
         }
-        let is_requested = |state: &State| {
-            (filter.states.is_empty() || filter.states.contains(state))
-                && (listed.is_empty() || !state.is_terminal() || listed.contains(&ListedState::Stored(*state)))
-        };
-        let [open, ended] = [false, true].map(|ended| {
-            let states = State::ALL.into_iter().filter(|state| state.is_terminal() == ended).filter(is_requested);
-            (!filter.states.is_empty() || !listed.is_empty()).then(|| Vec::from_iter(states.map(|state| state.name())))
-        });
+        let listed_names =
+            if listed.is_empty() { None } else { Some(Vec::from_iter(listed.iter().map(|state| state.name()))) };
+        let open = requested_states(query, |state| !state.is_terminal());
+        let ended = requested_states(query, |state| state.is_terminal());
         statements
             .query(&self.0[usize::from(!labels.is_empty())])
             // Only a plan for these very parameters can drop the unused conditions.
@@ -111,11 +109,26 @@ impl Filtered {
             .bind(after.map(|(_, run)| run.0))
             .bind(access.tenants().map(names))
             .bind(access.owners().map(names))
-            .bind((!listed.is_empty()).then(|| Vec::from_iter(listed.iter().map(|state| state.name()))))
+            .bind(listed_names)
             .bind(ListedState::PAUSED_PREFIX)
             .bind(ended)
             .bind(query.needs_error)
     }
+}
+
+/// Returns the names of the stored states in a group that the query asks for, or `None` if it has no condition on the
+/// state.
+fn requested_states(query: &RunQuery, is_in_group: fn(&State) -> bool) -> Option<Vec<&'static str>> {
+    let RunQuery { filter, listed, .. } = query;
+    if filter.states.is_empty() && listed.is_empty() {
+        return None;
+    }
+    let passes_filter = |state: &State| filter.states.is_empty() || filter.states.contains(state);
+    // An open run may be listed as paused or quarantined instead of by its stored state, so `OPEN` tests that in SQL.
+    let may_be_listed =
+        |state: &State| listed.is_empty() || !state.is_terminal() || listed.contains(&ListedState::Stored(*state));
+    let states = State::ALL.into_iter().filter(is_in_group).filter(passes_filter).filter(may_be_listed);
+    Some(states.map(|state| state.name()).collect())
 }
 
 /// Escapes names for a `text[]` parameter.

@@ -46,5 +46,8 @@ pub(crate) async fn missing(
 ) -> Result<Option<String>, Fault> {
     let query = sqlx::query_scalar(statements.get(MISSING)).persistent(false).bind(is_worker);
     let missing: Vec<String> = query.fetch_all(connection).await?;
-    Ok((!missing.is_empty()).then(|| format!("runs wait until this is fixed: {}", missing.join("; "))))
+    if missing.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(format!("runs wait until this is fixed: {}", missing.join("; "))))
 }

@@ -37,8 +37,14 @@ impl Pending {
     fn notifications(self, schema: &str) -> Vec<(&'static str, String)> {
         let named = if self.runs.len() > MAX_RUNS { &[][..] } else { &self.runs };
         let named: Vec<String> = named.iter().map(RunId::to_string).collect();
-        let updates = (!self.runs.is_empty()).then(|| (UPDATES, format!("{schema}\n{}", named.join(" "))));
-        updates.into_iter().chain(self.due.then(|| (DUE, schema.to_owned()))).collect()
+        let mut notifications = Vec::new();
+        if !self.runs.is_empty() {
+            notifications.push((UPDATES, format!("{schema}\n{}", named.join(" "))));
+        }
+        if self.due {
+            notifications.push((DUE, schema.to_owned()));
+        }
+        notifications
     }
 }
 
@@ -195,14 +201,16 @@ impl Task {
 
     /// Returns a listener, and the ID of its server process.
     async fn listen(&self, primary: &Arc<Primary>) -> Result<(PgListener, u32), Fault> {
-        let (session, chosen) = (self.session.clone(), Arc::clone(primary));
+        let session = self.session.clone();
+        let chosen = Arc::clone(primary);
         let pool = PgPoolOptions::new()
             .max_connections(1)
             .max_lifetime(None)
             .idle_timeout(None)
             .acquire_timeout(primary.timeout)
             .after_connect(move |connection, _| {
-                let (session, primary) = (session.clone(), Arc::clone(&chosen));
+                let session = session.clone();
+                let primary = Arc::clone(&chosen);
                 Box::pin(async move { primary.set_up(&session, connection).await })
             });
         let pool = pool.connect_with(self.session.options(&primary.renew_options().await?)).await?;

@@ -45,7 +45,8 @@ pub(crate) async fn runs(
              SELECT {RUN} FROM {{schema}}.saga_runs r
              WHERE r.run = ANY($1) ORDER BY r.run FOR UPDATE) r ON true"
     );
-    let (mut found, mut now) = (Vec::new(), Timestamp(0));
+    let mut found = Vec::new();
+    let mut now = Timestamp(0);
     for row in &select.bind(ids(runs)).bind(clock.map(Timestamptz)).fetch_all(connection).await? {
         let run: Option<RunId>;
         (now, run) = decode(row, 0)?;
@@ -78,7 +79,8 @@ pub(crate) async fn due_notices(
             Ok(review) => reviews.push(review),
             Err(cause) => {
                 tracing::warn!(%cause, "cannot read a review: its owner gets no notice");
-                let (run, number): (Uuid, i64) = (row.try_get("run")?, row.try_get("review")?);
+                let run: Uuid = row.try_get("run")?;
+                let number: i64 = row.try_get("review")?;
                 let attempts = decode::<u32>(row, OpenReview::WIDTH - 1).unwrap_or_default().saturating_add(1);
                 let due = Timestamptz(rules::notify_again(now, backoff, attempts));
                 let update = statements.query(POSTPONE_NOTICE).bind(run).bind(number);

@@ -58,7 +58,8 @@ async fn attempt(
 
 /// Resolves when the migration's server process is idle, missing or unreachable in two consecutive checks.
 async fn until_lost(observer: &mut DedicatedConnection, process: i32, interval: Duration) -> Fault {
-    let (started, mut misses) = (Instant::now(), 0);
+    let started = Instant::now();
+    let mut misses = 0;
     while misses < 2 {
         tokio::time::sleep(interval).await;
         let is_busy = work!(connection, [] sqlx::query_scalar(IS_BUSY).bind(process).fetch_one(connection));

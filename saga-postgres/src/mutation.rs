@@ -137,7 +137,8 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Statement, 
         }
         Mutation::AppendAudit(entry) => {
             let AuditEntry { recorded, text, hash } = &**entry;
-            let (record, is_refused) = (&recorded.deed, recorded.refused.is_some());
+            let record = &recorded.deed;
+            let is_refused = recorded.refused.is_some();
             let insert = sql("
                 WITH moved AS (UPDATE {schema}.saga_audit_end SET number = $1, hash = $9)
                 INSERT INTO {schema}.saga_audit (number, at, actor, action, run, batch, refused, text, hash)

@@ -71,7 +71,8 @@ impl PgTransaction {
     /// Also returns an error, without writing, if the target could never accept the message.
     /// [`Undeliverable::within`](saga_store::outbox::Undeliverable::within) extracts the reason from it.
     pub async fn publish(&mut self, topic: &str, key: &str, body: impl Into<Vec<u8>>) -> Result<Uuid, sqlx::Error> {
-        let (id, body) = (self.message_ids.generate(topic, key), body.into());
+        let id = self.message_ids.generate(topic, key);
+        let body = body.into();
         let accepted = self.targets.accept(topic, key, &body);
         accepted.map_err(|undeliverable| sqlx::Error::Encode(Box::new(undeliverable)))?;
         let insert = insert_message(self.statements.schema(), id, topic, key, &body, self.run);
@@ -87,7 +88,8 @@ const NO_REASON: &str = "the relay gave no reason";
 
 impl Outbox for PgStore {
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>> {
-        let (after, limit) = (escape(after).into_owned(), i64::from(limit));
+        let after = escape(after).into_owned();
+        let limit = i64::from(limit);
         let rows = self.backend().fetch(TAKE, move |take| take.bind(limit).bind(interval(hold)).bind(&after), all);
         Box::pin(async move { Ok(ReservedRow::into_messages(rows.await?, self).await) })
     }
@@ -103,7 +105,9 @@ impl Outbox for PgStore {
     }
 
     fn undelivered(&self, delivery: Delivery, reason: String, next: AfterFailure) -> StoreFuture<'_, ()> {
-        let (id, attempt, reason) = (delivery.message, attempt(&delivery), escape(&rules::cause(&reason)).into_owned());
+        let id = delivery.message;
+        let attempt = attempt(&delivery);
+        let reason = escape(&rules::cause(&reason)).into_owned();
         match next {
             AfterFailure::Retry { pause } => self
                 .backend()

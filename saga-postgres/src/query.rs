@@ -182,7 +182,8 @@ fn select(statements: &Statements, query: TypedQuery<'_>, clock: Option<Timestam
             lenient(reply, read::journal(statements, *run, *after, *limit))
         }
         TypedQuery::Journals { runs, limit, reply } => {
-            let (select, runs) = (read::journals(statements, runs, *limit), runs.to_vec());
+            let select = read::journals(statements, runs, *limit);
+            let runs = runs.to_vec();
             Select(select, Box::new(move |entries| Ok(reply.grouped(&runs, decodable(entries)))))
         }
         TypedQuery::LastEntries { runs, reply } => {

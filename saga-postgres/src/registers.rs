@@ -82,7 +82,8 @@ pub(crate) async fn swap(
 ) -> Result<Vec<usize>, Fault> {
     if let [(index, (name, expected, value))] = round {
         let swap = Mutation::SwapRegister { name: name.clone(), expected: expected.clone(), value: value.clone() };
-        return Ok(Vec::from_iter(mutation::apply(connection, statements, &swap, None).await?.then_some(*index)));
+        let is_swapped = mutation::apply(connection, statements, &swap, None).await?;
+        return Ok(if is_swapped { vec![*index] } else { Vec::new() });
     }
     // Not `persistent`: a plan that was cached while the table was small would keep scanning all of it.
     let statement = statements

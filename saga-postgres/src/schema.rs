@@ -169,12 +169,13 @@ fn with_advice(fault: Fault, role: &str, schema: &str) -> Fault {
 async fn encoding_problem(dedicated: &mut DedicatedConnection) -> Result<Option<String>, Fault> {
     let sql = "SELECT current_database()::text, current_setting('server_encoding')";
     let (database, encoding): (String, String) = select_one(dedicated, sql).await?;
-    Ok((encoding != "UTF8").then(|| {
-        format!(
-            "the database {database} has the encoding {encoding}, which cannot store all text. Create and use another one: \
-             CREATE DATABASE {database}_utf8 ENCODING 'UTF8' TEMPLATE template0"
-        )
-    }))
+    if encoding == "UTF8" {
+        return Ok(None);
+    }
+    Ok(Some(format!(
+        "the database {database} has the encoding {encoding}, which cannot store all text. Create and use another one: \
+         CREATE DATABASE {database}_utf8 ENCODING 'UTF8' TEMPLATE template0"
+    )))
 }
 
 /// Checks that the schema has the latest version, without changing it.

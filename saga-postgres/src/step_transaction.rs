@@ -161,13 +161,15 @@ impl PgStore {
         transaction: &mut PgTransaction,
         operation: Operation,
     ) -> Result<Result<Written, Refused>, Fault> {
-        let (backend, primary) = (self.backend(), Arc::clone(&transaction.borrowed.primary));
+        let backend = self.backend();
+        let primary = Arc::clone(&transaction.borrowed.primary);
         let level = primary.with_timeout(prepare_commit(transaction)).await?;
         if let Some(append) = write_ahead::required_for(&level, &operation) {
             return Box::pin(self.commit_ahead(transaction, append)).await;
         }
         let mut tx = Tx::new(transaction, &backend.statements, backend.reading());
-        let (result, due) = (primary.with_timeout(execute(&mut tx, &[operation])).await?.pop(), tx.due);
+        let result = primary.with_timeout(execute(&mut tx, &[operation])).await?.pop();
+        let due = tx.due;
         let written = result.unwrap_or(Ok(Outcome::Done)).and_then(Outcome::into_written);
         if written.is_ok() {
             primary.with_timeout(PgTransactionManager::commit(transaction)).await?;
@@ -181,7 +183,8 @@ impl PgStore {
         transaction: &mut PgTransaction,
         append: &Append,
     ) -> Result<Result<Written, Refused>, Fault> {
-        let (backend, primary) = (self.backend(), Arc::clone(&transaction.borrowed.primary));
+        let backend = self.backend();
+        let primary = Arc::clone(&transaction.borrowed.primary);
         let at = match primary.with_timeout(write_ahead::insert(transaction, backend, append)).await? {
             Ok(at) => at,
             Err(refused) => return Ok(Err(refused)),

@@ -134,7 +134,8 @@ impl PgOptions {
             dedicated.use_generic_plans();
             dedicated
         };
-        let (mut dedicated, mut claims) = (DedicatedConnection::to(&servers), planned());
+        let mut dedicated = DedicatedConnection::to(&servers);
+        let mut claims = planned();
         claims.prefer_ordered_indexes();
         // Check the server, and then check or migrate the schema.
         if pool_only {
@@ -153,7 +154,7 @@ impl PgOptions {
         dedicated.count_commits(&schema).await.map_err(Fault::into_store_error)?;
         // The store is usable. The connection that made the checks becomes the writer's.
         let statements = Arc::new(Statements::new(&schema, !pool_only));
-        let notifier = listen.then(|| Notifier::start(&servers, &schema));
+        let notifier = if listen { Some(Notifier::start(&servers, &schema)) } else { None };
         let cursor = ClaimCursor::new(notifier.clone());
         let operators = Arc::new(Mutex::new(DedicatedConnection::counting(&servers, &schema)));
         let writer = Writer::start(dedicated, &statements, &clock, &cursor);

@@ -23,7 +23,9 @@ impl Future for Uncancellable<'_> {
         // Take the future out of `self`, so that it is not polled again after a panic.
         let Some(mut work) = self.work.take() else { return Poll::Ready(()) };
         let polled = work.as_mut().poll(context);
-        self.work = polled.is_pending().then_some(work);
+        if polled.is_pending() {
+            self.work = Some(work);
+        }
         polled
     }
 }

@@ -40,7 +40,10 @@ pub(crate) fn required_for<'o>(isolation_level: &str, operation: &'o Operation) 
     if append.inbox_seen.is_some() || !append.inbox_taken.is_empty() || append.head.state.is_terminal() {
         return None;
     }
-    matches!(isolation_level, "repeatable read" | "serializable").then_some(append)
+    match isolation_level {
+        "repeatable read" | "serializable" => Some(append),
+        _ => None,
+    }
 }
 
 /// Inserts the entries, and returns their timestamp.
@@ -74,14 +77,16 @@ pub(crate) async fn insert(
 
 /// Checks the append against the current row, which only another connection can see. Returns the append's timestamp.
 async fn check(backend: &PgBackend, append: &Append) -> Result<Result<Timestamp, Refused>, Fault> {
-    let (statements, run) = (backend.statements(), append.run);
+    let statements = backend.statements();
+    let run = append.run;
     let select = work!(connection, [statements] sql!(
         statements,
         "SELECT clock_timestamp(), {RUN}, {LENGTH} FROM {{schema}}.saga_runs r WHERE r.run = $1"
     ).bind(run.0).fetch_optional(connection));
     let found = backend.journals.lock().await.perform(select).await.map_err(Fault::into_store_error)?;
     let Some(row) = found else { return Ok(Err(Refused::NoSuchRun(run))) };
-    let (now, loaded) = (decode(&row, 0)?, run_with_length(&row, 1)?);
+    let now = decode(&row, 0)?;
+    let loaded = run_with_length(&row, 1)?;
     Ok(loaded.standing().append(append).map(|()| rules::stamp(backend.reading().unwrap_or(now), loaded.row.updated)))
 }
 

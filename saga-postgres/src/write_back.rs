@@ -72,7 +72,9 @@ static TEXTS: LazyLock<[String; 1 << PARTS.len()]> = LazyLock::new(|| std::array
 /// Builds the statement for a mask. Each part numbers its parameters from `$1`, so they are shifted past those of the
 /// earlier parts.
 fn text(mask: usize) -> String {
-    let (mut parts, mut counts, mut offset) = (Vec::new(), Vec::new(), 0);
+    let mut parts = Vec::new();
+    let mut counts = Vec::new();
+    let mut offset = 0;
     for (index, (sql, parameters)) in PARTS.into_iter().enumerate().filter(|(index, _)| mask & (1 << index) != 0) {
         // Descending, so that no parameter is renumbered twice.
         let renumber =

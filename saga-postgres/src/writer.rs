@@ -64,7 +64,8 @@ impl Writer {
         clock: &Option<Arc<dyn Clock>>,
         cursor: &ClaimCursor,
     ) -> Writer {
-        let (in_doubt, schema_broken) = Default::default();
+        let in_doubt = Arc::new(Mutex::new(InDoubtWrites::default()));
+        let schema_broken = Arc::new(AtomicBool::new(false));
         let connection = |dedicated| WriteConnection {
             dedicated,
             statements: Arc::clone(statements),
@@ -204,13 +205,13 @@ impl WriteConnection {
         results: Vec<Option<WriteResult>>,
         error: &StoreError,
     ) -> Result<WriteResults, StoreError> {
-        let first = results.iter().position(Option::is_none).unwrap_or(results.len());
-        for (operation, result) in operations.iter().zip(&results).skip(first) {
+        let first_unknown = results.iter().position(Option::is_none).unwrap_or(results.len());
+        for (operation, result) in operations.iter().zip(&results).skip(first_unknown) {
             if let (Some(write), Some(Ok(_))) = (operation.as_write(), result) {
                 self.in_doubt().add(write);
             }
         }
-        let prefix: WriteResults = results.into_iter().take(first).flatten().collect();
+        let prefix: WriteResults = results.into_iter().take(first_unknown).flatten().collect();
         if prefix.is_empty() { Err(error.clone()) } else { Ok(prefix) }
     }
 
@@ -223,11 +224,13 @@ impl WriteConnection {
     ) -> (Vec<Option<WriteResult>>, Option<StoreError>) {
         let fast = self.fast_path_indexes(operations);
         let is_mixed = !fast.is_empty() && fast.len() < operations.len();
-        let (mut results, mut failure): (Vec<_>, _) = match is_mixed.then(|| idle_connection(connections)).flatten() {
+        let other_connection = if is_mixed { idle_connection(connections) } else { None };
+        let (mut results, mut failure): (Vec<_>, _) = match other_connection {
             // The two parts share no run, key or register, so their order does not matter.
             Some(mut other) => {
                 let general = (0..operations.len()).filter(|index| fast.binary_search(index).is_err()).collect();
-                let (fast, mut committed) = (&fast, vec![None; operations.len()]);
+                let fast = &fast;
+                let mut committed = vec![None; operations.len()];
                 let (written, failure) = tokio::join!(
                     Box::pin(async move { other.try_fast_path(operations, fast).await }),
                     self.commit_part(operations, general, &mut committed)
@@ -308,8 +311,10 @@ impl WriteConnection {
     }
 
     async fn commit(&mut self, operations: &[SharedOperation]) -> Result<WriteResults, Fault> {
-        let (statements, clock) = (Arc::clone(&self.statements), self.clock.clone());
-        let (all, in_doubt): (Arc<[SharedOperation]>, _) = (operations.into(), self.in_doubt().clone());
+        let statements = Arc::clone(&self.statements);
+        let clock = self.clock.clone();
+        let all: Arc<[SharedOperation]> = operations.into();
+        let in_doubt = self.in_doubt().clone();
         let work = work!(connection, [statements, clock, all, in_doubt] execute_batch(connection, &statements, clock.as_deref().map(Clock::reading), &all, &in_doubt));
         let (results, due) = self.dedicated.transact(work).await?;
         self.schema_broken.store(false, Ordering::Release);
