@@ -122,7 +122,9 @@ impl Backend for SqliteBackend {
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        let (jumps, steady, takeover) = (Arc::clone(&self.jumps), self.clock.steady(), Arc::clone(&self.takeover));
+        let jumps = Arc::clone(&self.jumps);
+        let steady = self.clock.steady();
+        let takeover = Arc::clone(&self.takeover);
         let backlog = self.backlog.clone();
         let claimed = self.write(Priority::Normal, move |connection, now| {
             let lease_time = jumps.judged(now, steady, claim.lease);
@@ -191,7 +193,8 @@ impl<'c> Tx<'c> {
         savepoints: Savepoints,
     ) -> Result<Vec<Result<Outcome, Refused>>, Fault> {
         let connection = self.connection;
-        let (mut results, mut fast_path) = (Vec::with_capacity(operations.len()), FastPath::new(connection));
+        let mut results = Vec::with_capacity(operations.len());
+        let mut fast_path = FastPath::new(connection);
         for operation in operations {
             let work = || match fast_path.write(operation, self.now)? {
                 Some(written) => {

@@ -26,7 +26,8 @@ const TIMEOUTS: LockTimeouts = LockTimeouts { busy: Duration::from_secs(5), tota
 /// Fails if `from` is not a store or is damaged, if `to` already exists, or if it cannot be written. No partial copy is
 /// left behind.
 pub fn backup(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<(), StoreError> {
-    let (from, to) = (absolute_path(from.as_ref())?, absolute_path(to.as_ref())?);
+    let from = absolute_path(from.as_ref())?;
+    let to = absolute_path(to.as_ref())?;
     if to.exists() {
         let message = format!("{}: the file already exists; name a new one", to.display());
         return Err(StoreError::Unavailable(message));
@@ -48,7 +49,8 @@ pub fn backup(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<(), StoreE
 /// Fails if `from` is not a store or is damaged, if a worker uses `to`, if `to` belongs to another application, or if a
 /// file cannot be written.
 pub fn restore(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<Option<PathBuf>, StoreError> {
-    let (from, to) = (absolute_path(from.as_ref())?, absolute_path(to.as_ref())?);
+    let from = absolute_path(from.as_ref())?;
+    let to = absolute_path(to.as_ref())?;
     let source = open_read_only(&from)?;
     ensure_store(&source, &from)?;
     let exists = to.exists();
@@ -75,12 +77,13 @@ pub fn restore(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<Option<Pa
     }
     fs::rename(&staged, &to).map_err(|error| file_error(&to, &error))?;
     sync_parent(&to)?;
-    Ok(exists.then_some(kept))
+    Ok(if exists { Some(kept) } else { None })
 }
 
 /// Records the lost period before the staged file becomes the store, so that no worker sees one without the other.
 fn start_recovery(staged: &Path, backup: &Path) -> Result<(), StoreError> {
-    let (connection, now) = (Connection::open(staged).map_err(store_error)?, SystemClock.now());
+    let connection = Connection::open(staged).map_err(store_error)?;
+    let now = SystemClock.now();
     let since = newest_commit(&connection).map_err(store_error)?;
     // Any other schema stays, because the restore may be meant to roll back an upgrade.
     if !table_exists(&connection, "saga_registers").map_err(store_error)? {

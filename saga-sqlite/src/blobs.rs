@@ -14,14 +14,16 @@ const REMOVE: &str = "DELETE FROM saga_blobs WHERE run = ?1 AND written < ?2";
 
 impl BlobStore for SqliteStore {
     fn put(&self, run: RunId, digest: &str, bytes: Vec<u8>) -> StoreFuture<'_, ()> {
-        let (run, digest) = (run.to_string(), digest.to_owned());
+        let run = run.to_string();
+        let digest = digest.to_owned();
         self.backend().write(Priority::Normal, move |connection, now| {
             Ok(connection.prepare_cached(PUT)?.execute(params![run, digest, now.0, bytes]).map(drop)?)
         })
     }
 
     fn get(&self, run: RunId, digest: &str) -> StoreFuture<'_, Option<Vec<u8>>> {
-        let (run, digest) = (run.to_string(), digest.to_owned());
+        let run = run.to_string();
+        let digest = digest.to_owned();
         self.backend().read(move |connection| {
             Ok(connection.prepare_cached(GET)?.query_row([&run, &digest], |row| row.get(0)).optional()?)
         })

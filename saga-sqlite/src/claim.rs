@@ -84,7 +84,9 @@ fn lease(connection: &Connection, row: i64, granted: Claimed) -> Result<Claimed,
     exactly_one(changed)?;
     // A run's lease can end after its worker's last renewal does. If this worker gives the run up, its successor finds
     // the end of the dead worker's lease in that worker's row.
-    if let Some(dead) = granted.lost_by.as_ref().filter(|_| granted.due > granted.at) {
+    if let Some(dead) = &granted.lost_by
+        && granted.due > granted.at
+    {
         let mut extend =
             connection.prepare_cached("UPDATE saga_workers SET until = max(until, ?2) WHERE worker = ?1")?;
         extend.execute(params![dead.0, granted.due.0])?;
@@ -100,7 +102,8 @@ fn quarantine_unreadable(
     now: Timestamp,
 ) -> Result<(), Fault> {
     tracing::error!(row, %cause, "cannot read a run's row; the run is quarantined");
-    let (reason, message) = (Reason::JournalBroken, rules::unreadable_row(cause));
+    let reason = Reason::JournalBroken;
+    let message = rules::unreadable_row(cause);
     let mut statement = connection.prepare_cached(
         "UPDATE saga_runs SET quarantined = ?2, quarantined_as = ?3, worker = NULL, due = ?4 WHERE rowid = ?1
          RETURNING run, saga, owner",
@@ -141,7 +144,8 @@ impl Due<'_> {
         limit: u32,
     ) -> Result<Found<T>, Fault> {
         let (due, run) = from.map_or((i64::MIN, String::new()), |(due, run)| (due.0, run.to_string()));
-        let (fingerprint, worker) = (definition.fingerprint.to_string(), &self.claim.worker.0);
+        let fingerprint = definition.fingerprint.to_string();
+        let worker = &self.claim.worker.0;
         let own =
             params![definition.saga, definition.version, fingerprint, due, run, self.now.0, worker, self.lease_time.0];
         let mut statement = self.connection.prepare_cached(sql)?;

@@ -51,7 +51,10 @@ impl ColumnReader for Row<'_> {
         let bytes = self.bytes(index)?;
         match std::str::from_utf8(bytes) {
             Ok(text) => Some(text.into()),
-            Err(_) => (!EXACT_TEXT.contains(&self.column_label(index)?)).then(|| String::from_utf8_lossy(bytes)),
+            Err(_) => {
+                let must_be_intact = EXACT_TEXT.contains(&self.column_label(index)?);
+                if must_be_intact { None } else { Some(String::from_utf8_lossy(bytes)) }
+            }
         }
     }
 
@@ -60,7 +63,10 @@ impl ColumnReader for Row<'_> {
         let text = self.bytes(index)?;
         let id = Uuid::try_parse_ascii(text).ok()?;
         let is_usual = id.hyphenated().encode_lower(&mut Uuid::encode_buffer()).as_bytes() == text;
-        (is_usual || self.column_label(index) != Some("run")).then_some(id)
+        if !is_usual && self.column_label(index) == Some("run") {
+            return None;
+        }
+        Some(id)
     }
 
     fn column_label(&self, index: usize) -> Option<&str> {

@@ -45,7 +45,10 @@ impl<'c> FastPath<'c> {
             Write::Append(append) => append_entries(self, append, now)?,
             Write::Post(_) => None,
         };
-        let (sql, name, value) = match register.filter(|_| written.is_some()) {
+        if written.is_none() {
+            return Ok(None);
+        }
+        let (sql, name, value) = match register {
             Some(RegisterChange::Add { name, value }) => (mutation::ADD_REGISTER, name, value),
             Some(RegisterChange::Delete { name, value }) => (mutation::DELETE_REGISTER, name, value),
             None => return Ok(written),
@@ -93,7 +96,8 @@ const CREATE: &str = "
 fn create(path: &mut FastPath<'_>, new: &NewRun, now: Timestamp) -> Result<Option<Written>, Fault> {
     let NewRun { definition, head, entries, .. } = new;
     let (worker, due) = new.claim.as_ref().map(|(worker, lease)| (&worker.0, now.plus(*lease))).unzip();
-    let (run, at) = (new.run.to_string(), rules::stamp(now, Timestamp(0)));
+    let run = new.run.to_string();
+    let at = rules::stamp(now, Timestamp(0));
     let created = path.execute(
         Sql::Create,
         params![
@@ -143,7 +147,8 @@ const END: &str = "
 fn append_entries(path: &mut FastPath<'_>, append: &Append, now: Timestamp) -> Result<Option<Written>, Fault> {
     let Append { head, entries, .. } = append;
     let update = if head.state.is_terminal() { Sql::End } else { Sql::Continue };
-    let (run, at) = (append.run.to_string(), now.min(Timestamp::LATEST));
+    let run = append.run.to_string();
+    let at = now.min(Timestamp::LATEST);
     let changed = path.execute(
         update,
         params![

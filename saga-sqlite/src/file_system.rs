@@ -25,7 +25,9 @@ const SHARED_FOLDERS: &[(u32, &str)] = &[
 /// Returns a warning if the file system may be unsafe, or [`StoreError::Unsafe`] for a new store on a network file
 /// system. An existing store only gets the warning, so that a deployment that already uses it keeps working.
 pub(crate) fn check_location(path: &Path) -> Result<Option<String>, StoreError> {
-    check(type_of(path), std::fs::metadata(path).map_or(true, |file| file.len() == 0))
+    let file_system = type_of(path);
+    let is_new = std::fs::metadata(path).map_or(true, |file| file.len() == 0);
+    check(file_system, is_new)
 }
 
 /// Returns whether the file's locks can be trusted, as far as its file system is known.
@@ -33,10 +35,12 @@ pub(crate) fn has_reliable_locks(path: &Path) -> bool {
     matches!(check(type_of(path), false), Ok(None))
 }
 
-/// Looks at the file itself if it has data, because it can be a symbolic link or a mount point.
+/// Returns the magic number of the file system. Looks at the file itself if it has data, because it can be a symbolic
+/// link or a mount point, and otherwise at its folder.
 fn type_of(path: &Path) -> Option<u32> {
     let has_data = std::fs::metadata(path).is_ok_and(|file| file.len() > 0);
-    magic_number(path.parent().filter(|_| !has_data).unwrap_or(path))
+    let inspected = if has_data { path } else { path.parent().unwrap_or(path) };
+    magic_number(inspected)
 }
 
 fn check(magic_number: Option<u32>, is_new: bool) -> Result<Option<String>, StoreError> {

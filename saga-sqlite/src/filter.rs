@@ -23,11 +23,12 @@ impl RunCondition {
     pub(crate) fn new(query @ RunQuery { filter, labels, listed, access, after, .. }: &RunQuery) -> RunCondition {
         let RunFilter { states, saga, version, tenant, key, step, text, reason, reference, .. } = filter;
         let only_open = !states.is_empty() && states.iter().all(|state| !state.is_terminal());
+        let has_full_key = key.is_some() && tenant.is_some();
         // Keys and labels have selective indexes, and open or abandoned runs are few enough to sort. Other queries scan
         // by age.
         // `rows` is the condition that goes with the index. "1" is SQL for true.
         let (index, rows) = match states[..] {
-            _ if key.is_some() && tenant.is_some() || !labels.is_empty() => ("", if only_open { OPEN } else { "1" }),
+            _ if has_full_key || !labels.is_empty() => ("", if only_open { OPEN } else { "1" }),
             _ if only_open && query.needs_error => ("INDEXED BY saga_runs_failing", OPEN),
             _ if only_open => ("INDEXED BY saga_runs_open", OPEN),
             [State::Abandoned] => ("INDEXED BY saga_runs_ended", "r.ended = 1"),

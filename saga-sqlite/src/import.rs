@@ -35,7 +35,10 @@ impl SqliteStore {
     /// Returns `None` if [`SqliteStore::import`] can use this store, or else the reason why it cannot.
     pub async fn import_refused(&self) -> Result<Option<String>, StoreError> {
         self.backend()
-            .read(|connection| Ok((!is_for_viewing(connection)? && is_used(connection)?).then(|| USED.to_owned())))
+            .read(|connection| {
+                let is_refused = !is_for_viewing(connection)? && is_used(connection)?;
+                Ok(if is_refused { Some(USED.to_owned()) } else { None })
+            })
             .await
     }
 }
@@ -84,7 +87,8 @@ fn is_newer(connection: &Connection, run: &ExportedRun) -> Result<bool, Fault> {
 }
 
 fn add(connection: &Connection, exported: &ExportedRun) -> Result<(), Fault> {
-    let (row, run) = (&exported.row, exported.row.run.to_string());
+    let row = &exported.row;
+    let run = exported.row.run.to_string();
     let mut taken = connection.prepare_cached("SELECT 1 FROM saga_runs WHERE tenant = ?1 AND key = ?2")?;
     write_back(connection, exported.for_viewing("imported", taken.exists([&row.tenant, &row.key])?))?;
     let sql = "INSERT INTO saga_inbox (run, number, at, kind, body, by, note) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)";

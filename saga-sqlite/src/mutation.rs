@@ -112,8 +112,11 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
         }
         Mutation::AppendAudit(entry) => {
             let AuditEntry { recorded, text, hash } = &**entry;
-            let (record, number, refused) = (&recorded.deed, to_i64(recorded.number), recorded.refused.is_some());
-            let (run, batch) = (record.run.map(|run| run.to_string()), record.batch.map(|batch| batch.to_string()));
+            let record = &recorded.deed;
+            let number = to_i64(recorded.number);
+            let refused = recorded.refused.is_some();
+            let run = record.run.map(|run| run.to_string());
+            let batch = record.batch.map(|batch| batch.to_string());
             let sql = "INSERT INTO saga_audit (number, at, actor, action, run, batch, refused, text, hash)
                        VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)";
             let values =
@@ -140,7 +143,8 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
         }
         Mutation::AddSchedule(row) | Mutation::UpdateSchedule(row) => {
             let ScheduleRow { name, saga, due, waits_for, plan } = row;
-            let (due, waits_for) = (due.map(|due| due.0), waits_for.map(|run| run.to_string()));
+            let due = due.map(|due| due.0);
+            let waits_for = waits_for.map(|run| run.to_string());
             let sql = "REPLACE INTO saga_schedules VALUES (?1, ?2, ?3, ?4, ?5)";
             execute(sql, params![name, saga, due, waits_for, plan])?;
         }

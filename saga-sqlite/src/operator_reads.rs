@@ -35,7 +35,8 @@ pub(crate) fn reviews(
     );
     let run = filter.run.map(|run| run.to_string());
     let reason = filter.reason.map(|reason| reason.name());
-    let (tenants, owners) = (access.tenants().map(json_list), access.owners().map(json_list));
+    let tenants = access.tenants().map(json_list);
+    let owners = access.owners().map(json_list);
     let last = (after.map(|last| last.0.0), after.map(|last| last.1.to_string()), after.map(|last| last.2));
     let values =
         params![run, filter.saga, filter.owner, reason, filter.assignee, tenants, owners, last.0, last.1, last.2];
@@ -92,7 +93,8 @@ pub(crate) fn audit(
         _ => sql,
     };
     let mut statement = connection.prepare_cached(&sql)?;
-    let (run, batch) = (filter.run.map(|run| run.to_string()), filter.batch.map(|batch| batch.to_string()));
+    let run = filter.run.map(|run| run.to_string());
+    let batch = filter.batch.map(|batch| batch.to_string());
     let mut rows = statement.query(params![to_i64(after), run, batch, filter.actor, filter.action, limit])?;
     let mut entries = Vec::new();
     while let Some(row) = rows.next()? {

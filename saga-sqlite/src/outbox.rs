@@ -22,7 +22,8 @@ impl SqliteTransaction {
     /// written, and [`Undeliverable::within`](saga_store::outbox::Undeliverable::within) extracts the reason from the
     /// error.
     pub fn publish(&mut self, topic: &str, key: &str, body: impl Into<Vec<u8>>) -> rusqlite::Result<Uuid> {
-        let (id, body) = (self.message_ids.generate(topic, key), body.into());
+        let id = self.message_ids.generate(topic, key);
+        let body = body.into();
         let accepted = self.targets.accept(topic, key, &body);
         accepted.map_err(|undeliverable| rusqlite::Error::ToSqlConversionFailure(Box::new(undeliverable)))?;
         self.prepare_cached(&format!(
@@ -85,7 +86,8 @@ impl Outbox for SqliteStore {
     }
 
     fn undelivered(&self, delivery: Delivery, reason: String, next: AfterFailure) -> StoreFuture<'_, ()> {
-        let (id, reason) = (delivery.message.to_string(), rules::cause(&reason));
+        let id = delivery.message.to_string();
+        let reason = rules::cause(&reason);
         self.backend().write(Priority::Normal, move |connection, now| match next {
             AfterFailure::Retry { pause } => {
                 execute(connection, RETRY_LATER, params![id, delivery.attempt, now.plus(pause).0, reason]).map(drop)

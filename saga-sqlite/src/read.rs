@@ -21,7 +21,8 @@ pub(crate) fn page<T: FromColumns>(
     values: impl Params,
     page: Page,
 ) -> Result<Vec<T>, Fault> {
-    let (mut skip, limit) = (page.skip, page.limit as usize);
+    let mut skip = page.skip;
+    let limit = page.limit as usize;
     let mut found = Vec::new();
     let mut statement = connection.prepare_cached(sql)?;
     let mut rows = statement.query(values)?;
@@ -81,32 +82,51 @@ pub(crate) fn list(connection: &Connection, query: &RunQuery, paging: Page) -> R
     page(connection, &sql, params_from_iter(values), paging)
 }
 
+/// SQLite reads a negative `LIMIT` as none.
+const NO_LIMIT: i64 = -1;
+
+/// Counts the matching runs in each state.
 pub(crate) fn count(connection: &Connection, query: &RunQuery) -> Result<Vec<(State, u64)>, Fault> {
-    const NO_LIMIT: i64 = -1;
-    let RunCondition { index, sql, values } = RunCondition::new(query);
-    let counting = |index: &str, part: &str, limit: i64| {
-        format!(
-            "SELECT state, count(*) FROM (
-                 SELECT r.state FROM saga_runs r {index}
-                 WHERE {part} AND {sql} AND r.rowid NOT IN (SELECT row FROM saga_unreadable) LIMIT {limit}
-             ) GROUP BY state"
-        )
-    };
-    // A count needs no order, so the index by creation time helps only with a period.
-    let reads_all = index.ends_with("created") && query.filter.created_from.is_none();
+    let RunCondition { index, sql: condition, values } = RunCondition::new(query);
+    // A count needs no order, so the index by creation time helps only if the query has a start time.
+    let reads_all_runs = index.ends_with("created") && query.filter.created_from.is_none();
+    // A count that would read all runs can stop early in each ended state, if the caller has set a limit.
+    let can_stop_early = reads_all_runs && query.count_ended_up_to.is_some();
     // If the query has no condition but the states, the indexes on the state answer it alone.
-    let is_covered = *query == (RunFilter { states: query.filter.states.clone(), ..RunFilter::default() }).into();
-    let sql = if is_covered || reads_all && query.count_ended_up_to.is_some() {
-        let limit = query.count_ended_up_to.and_then(|most| i64::try_from(most).ok()).unwrap_or(NO_LIMIT);
-        let ended = State::ALL.into_iter().filter(|state| state.is_terminal()).map(|state| {
-            counting("INDEXED BY saga_runs_ended", &format!("r.ended = 1 AND r.state = '{state}'"), limit)
-        });
-        Vec::from_iter(ended.chain([counting("INDEXED BY saga_runs_open", "r.ended = 0", NO_LIMIT)]))
-            .join(" UNION ALL ")
+    let only_states = RunFilter { states: query.filter.states.clone(), ..RunFilter::default() };
+    let is_covered = *query == RunQuery::from(only_states);
+
+    let sql = if is_covered || can_stop_early {
+        let ended_limit = query.count_ended_up_to.and_then(|most| i64::try_from(most).ok()).unwrap_or(NO_LIMIT);
+        count_by_state_indexes(&condition, ended_limit)
+    } else if reads_all_runs {
+        count_statement("NOT INDEXED", "1", &condition, NO_LIMIT)
     } else {
-        counting(if reads_all { "NOT INDEXED" } else { index }, "1", NO_LIMIT)
+        count_statement(index, "1", &condition, NO_LIMIT)
     };
     page(connection, &sql, params_from_iter(values), ALL)
+}
+
+/// Returns a statement that counts each ended state separately, up to `ended_limit`, and then all open runs.
+fn count_by_state_indexes(condition: &str, ended_limit: i64) -> String {
+    let mut counts = Vec::new();
+    for state in State::ALL.into_iter().filter(|state| state.is_terminal()) {
+        let part = format!("r.ended = 1 AND r.state = '{state}'");
+        counts.push(count_statement("INDEXED BY saga_runs_ended", &part, condition, ended_limit));
+    }
+    counts.push(count_statement("INDEXED BY saga_runs_open", "r.ended = 0", condition, NO_LIMIT));
+    counts.join(" UNION ALL ")
+}
+
+/// Returns a statement that counts, by state, up to `limit` readable runs that meet `condition`. `part` is the
+/// condition that selects a part of `index`, or `1` for all of it.
+fn count_statement(index: &str, part: &str, condition: &str, limit: i64) -> String {
+    format!(
+        "SELECT state, count(*) FROM (
+                 SELECT r.state FROM saga_runs r {index}
+                 WHERE {part} AND {condition} AND r.rowid NOT IN (SELECT row FROM saga_unreadable) LIMIT {limit}
+             ) GROUP BY state"
+    )
 }
 
 /// Lists quarantined runs and runs with unreadable rows. Both come from partial indexes.
@@ -132,8 +152,10 @@ impl FromColumns for ListedRun {
             Ok(run) => (Some(run.fence).filter(|fence| *fence > 0), run.quarantined.unwrap_or_default()),
             Err(cause) => (None, unreadable_row(cause)),
         };
-        let (run, reason) = (from.get()?, from.get().unwrap_or(Reason::JournalBroken));
-        let (owner, since) = (from.get().unwrap_or_else(|_| OPERATORS.to_owned()), from.get().ok());
+        let run = from.get()?;
+        let reason = from.get().unwrap_or(Reason::JournalBroken);
+        let owner = from.get().unwrap_or_else(|_| OPERATORS.to_owned());
+        let since = from.get().ok();
         Ok(ListedRun(Quarantined { run, fence, owner, reason, cause, since }))
     }
 }

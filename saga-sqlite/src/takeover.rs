@@ -103,14 +103,18 @@ impl Takeover {
         at: Timestamp,
     ) -> Result<Vec<DeadLease>, Fault> {
         let mut found = Vec::new();
-        let Some(database) = self.database.as_ref().filter(|_| self.starts_probe()) else { return Ok(found) };
+        let Some(database) = &self.database else { return Ok(found) };
+        if !self.starts_probe() {
+            return Ok(found);
+        }
         for (worker, uuid) in holders(connection)?.into_iter().filter(|(_, uuid)| !self.holds(*uuid)) {
             let path = path_of(database, uuid);
             if probe(&path) != Verdict::Dead {
                 continue;
             }
             let mut statement = connection.prepare_cached(LEASED_RUNS)?;
-            let (mut rows, mut has_leases) = (statement.query(params![worker, at.0])?, false);
+            let mut rows = statement.query(params![worker, at.0])?;
+            let mut has_leases = false;
             while let Some(row) = rows.next()? {
                 has_leases = true;
                 if found.len() >= claim.limit as usize {
@@ -125,7 +129,7 @@ impl Takeover {
                 }
             }
             if !has_leases {
-                // No claim needs the proof any more.
+                // The lock file proves the worker's death. Without a lease to take over, no claim needs that proof.
                 drop(fs::remove_file(path));
             }
         }
@@ -171,7 +175,9 @@ fn keep(locks: &Mutex<VecDeque<WorkerLock>>, lock: WorkerLock) {
 
 /// Returns the workers that hold runs and may have a lock file.
 fn holders(connection: &Connection) -> Result<Vec<(String, Uuid)>, Fault> {
-    let (mut next, mut last, mut found) = (connection.prepare_cached(NEXT_HOLDER)?, String::new(), Vec::new());
+    let mut next = connection.prepare_cached(NEXT_HOLDER)?;
+    let mut last = String::new();
+    let mut found = Vec::new();
     // A name that is not valid UTF-8 is decoded lossily. The comparison prevents an endless loop.
     while let Some(worker) = next.query_row([&last], |row| Ok(lossy(row, 0))).optional()?
         && worker > last

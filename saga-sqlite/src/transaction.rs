@@ -100,7 +100,8 @@ impl Deref for SqliteTransaction {
 impl SqliteTransaction {
     /// Waits until no other step has a transaction, and begins one.
     pub(crate) async fn begin(steps: StepConnections, clock: Arc<dyn Clock>) -> Result<SqliteTransaction, StoreError> {
-        let (lock, targets) = (steps.lock.clone().lock_owned().await, steps.targets.clone());
+        let lock = steps.lock.clone().lock_owned().await;
+        let targets = steps.targets.clone();
         let connection = tokio::task::spawn_blocking(move || steps.open()).await.map_err(|_| runtime_shut_down())??;
         Ok(SqliteTransaction { connection, clock, targets, run: None, message_ids: MessageIds::default(), _lock: lock })
     }

@@ -47,10 +47,13 @@ impl SharedUpdates {
     /// Returns the channel, unless the file cannot be watched.
     pub(crate) fn channel(&self) -> Option<RunUpdates> {
         let updates = self.local.updates.clone();
-        self.news
-            .as_ref()
-            .is_none_or(|news| news.watch(move || updates.tell_of_all()))
-            .then(|| self.local.updates.clone())
+        if let Some(news) = &self.news {
+            let is_watched = news.watch(move || updates.tell_of_all());
+            if !is_watched {
+                return None;
+            }
+        }
+        Some(self.local.updates.clone())
     }
 
     /// Announces that a commit has made runs due.
@@ -61,7 +64,8 @@ impl SharedUpdates {
 
     /// Resolves at the first notification of due runs after this call.
     pub(crate) fn wait_for_due(&self) -> impl Future<Output = ()> + Send + '_ {
-        let (signal, local) = (self.local.wait_for_due(), Arc::clone(&self.local));
+        let signal = self.local.wait_for_due();
+        let local = Arc::clone(&self.local);
         if let Some(work) = &self.work {
             work.watch(move || local.notify_due());
         }

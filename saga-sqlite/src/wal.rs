@@ -18,7 +18,8 @@ const TRUNCATE_ABOVE: u64 = 16 << 20;
 const WARN_ABOVE: u64 = 4 * TRUNCATE_ABOVE;
 
 /// The initial and the maximum pause of the writer. They are short, because the same thread renews leases.
-const PAUSES: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(1));
+const FIRST_PAUSE: Duration = Duration::from_millis(250);
+const MAX_PAUSE: Duration = Duration::from_secs(1);
 
 /// The busy timeout of one checkpoint attempt. It is short because SQLite waits for a read lock, which readers share.
 /// If a new reader takes that lock at once, only a new attempt notices that the old reader has finished.
@@ -45,27 +46,40 @@ impl Wal {
     pub(crate) fn new(location: &Location) -> Wal {
         metrics::describe_gauge!("saga_sqlite_log_bytes", "Size of SQLite's write-ahead log, in bytes.");
         let path = location.path().map(|path| with_suffix(path, "-wal"));
-        Wal { path, file: None, pause: PAUSES.0, next_attempt: None, copied: None, next_warning: None }
+        Wal { path, file: None, pause: FIRST_PAUSE, next_attempt: None, copied: None, next_warning: None }
     }
 
     /// Truncates the log if it is too large. Call it between two transactions of the writer.
     pub(crate) fn truncate_if_large(&mut self, connection: &Connection, timeouts: &LockTimeouts) {
-        let (size, now) = (self.size(), Instant::now());
+        let size = self.size();
+        let now = Instant::now();
         metrics::gauge!("saga_sqlite_log_bytes").set(size as f64);
         let is_due = |at: Option<Instant>| at.is_none_or(|at| now >= at);
-        if size <= TRUNCATE_ABOVE || (is_due(self.next_attempt) && self.truncate(connection, timeouts)) {
-            (self.pause, self.next_attempt, self.copied) = (PAUSES.0, None, None);
+        if size <= TRUNCATE_ABOVE {
+            self.reset_backoff();
             return;
         }
         if is_due(self.next_attempt) {
+            if self.truncate(connection, timeouts) {
+                self.reset_backoff();
+                return;
+            }
             // The pause has failed. Wait before the next one, which is twice as long, up to the maximum.
             self.next_attempt = Some(now + self.pause * (WORK_PER_PAUSE + 1));
-            self.pause = (self.pause * 2).min(PAUSES.1);
+            self.pause = (self.pause * 2).min(MAX_PAUSE);
         }
-        if let Some(warning) = warning_at(self.path.as_ref(), size).filter(|_| is_due(self.next_warning)) {
+        if let Some(warning) = warning_at(self.path.as_ref(), size)
+            && is_due(self.next_warning)
+        {
             tracing::warn!("{warning}");
             self.next_warning = Some(now + WARNING_INTERVAL);
         }
+    }
+
+    fn reset_backoff(&mut self) {
+        self.pause = FIRST_PAUSE;
+        self.next_attempt = None;
+        self.copied = None;
     }
 
     /// Closes the log file. Call it after the writer closes its connection, because SQLite may then recreate the log.
@@ -86,7 +100,9 @@ impl Wal {
     fn truncate(&mut self, connection: &Connection, timeouts: &LockTimeouts) -> bool {
         // Do not pause for a reader that blocked the last attempt and is still there.
         let Ok((_, length, copied)) = checkpoint(connection, "PASSIVE") else { return false };
-        if self.copied.replace(copied) == Some(copied) && copied < length {
+        let previously_copied = self.copied.replace(copied);
+        let is_stuck = previously_copied == Some(copied) && copied < length;
+        if is_stuck {
             return false;
         }
         // The busy timeout also limits the wait for readers. Restore it afterwards: transactions need the longer one.
@@ -115,7 +131,10 @@ pub(crate) fn warning(location: &Location) -> Option<String> {
 }
 
 fn warning_at(path: Option<&PathBuf>, size: u64) -> Option<String> {
-    let path = path.filter(|_| size > WARN_ABOVE)?;
+    if size <= WARN_ABOVE {
+        return None;
+    }
+    let path = path?;
     Some(format!(
         "{} has {} MiB and keeps growing, because a read transaction stays open: find that program, and stop it",
         path.display(),

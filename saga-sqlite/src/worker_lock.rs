@@ -29,7 +29,8 @@ pub(crate) fn list(database: &Path) -> Vec<Uuid> {
     let entries = database.parent().and_then(|folder| fs::read_dir(folder).ok()).into_iter().flatten().flatten();
     let worker = |entry: fs::DirEntry| {
         let worker = entry.file_name().to_string_lossy().rsplit_once(INFIX)?.1.parse().ok()?;
-        (entry.path() == path_of(database, worker)).then_some(worker)
+        let is_of_this_database = entry.path() == path_of(database, worker);
+        if is_of_this_database { Some(worker) } else { None }
     };
     entries.filter_map(worker).collect()
 }
@@ -45,7 +46,8 @@ pub(crate) struct WorkerLock {
 
 impl WorkerLock {
     pub(crate) fn acquire(database: &Path, worker: Uuid) -> io::Result<WorkerLock> {
-        let (path, mut options) = (path_of(database, worker), OpenOptions::new());
+        let path = path_of(database, worker);
+        let mut options = OpenOptions::new();
         // Omit `FILE_SHARE_DELETE`, so that the file cannot be removed or renamed while it is open.
         #[cfg(windows)]
         std::os::windows::fs::OpenOptionsExt::share_mode(&mut options, 0x1 | 0x2);
@@ -92,7 +94,8 @@ pub(crate) fn probe(path: &Path) -> Verdict {
     let read = || {
         // Opening a named pipe would block.
         fs::symlink_metadata(path).ok().filter(fs::Metadata::is_file)?;
-        let (file, mut content) = (File::open(path).ok()?, Vec::new());
+        let file = File::open(path).ok()?;
+        let mut content = Vec::new();
         // Shared, so that two probes do not mistake each other for the worker.
         file.try_lock_shared().ok()?;
         (&file).take(MAX_CONTENT).read_to_end(&mut content).ok()?;
@@ -107,7 +110,8 @@ fn identity(file: &File, path: &Path) -> io::Result<String> {
     use std::os::unix::fs::MetadataExt;
     // A lock is known only to one kernel, but virtual machines can share a folder. Only Linux has this file.
     let kernel = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
-    let (name, found) = (path.file_name().unwrap_or_default().display(), file.metadata()?);
+    let name = path.file_name().unwrap_or_default().display();
+    let found = file.metadata()?;
     Ok(format!("{name}\n{} {}\n{kernel}", found.dev(), found.ino()))
 }
 

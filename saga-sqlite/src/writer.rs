@@ -148,9 +148,10 @@ impl Thread {
         if let Err(error) = &outcome {
             tracing::warn!(%error, "a commit of the SQLite store failed; the store acknowledges none of its writes");
         }
-        let clean = connection.is_autocommit() || connection.execute_batch("ROLLBACK").is_ok();
+        let is_clean = connection.is_autocommit() || connection.execute_batch("ROLLBACK").is_ok();
         // After a failure the connection's state is unknown, so discard it, unless it holds an in-memory database.
-        if matches!(database.location, Location::Memory) || (outcome.is_ok() && clean) {
+        let is_reusable = outcome.is_ok() && is_clean;
+        if is_reusable || matches!(database.location, Location::Memory) {
             self.connection = Some(connection);
         }
         outcome
