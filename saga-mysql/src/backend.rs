@@ -1,8 +1,8 @@
-//! The backend: runs each request of the kernel on a connection of the right lane.
+//! The backend: runs each request of the kernel on one of the store's connections.
 //!
-//! A *lane* is a kind of work, such as commits or searches, with its own share of the connections.
+//! Each request has a [`WorkKind`], such as commits or searches, and each kind has its own share of the connections.
 
-use crate::connection::{Fault, LOCK_BACKOFF, Lane, Sessions, work};
+use crate::connection::{Fault, LOCK_BACKOFF, Sessions, WorkKind, work};
 use crate::isolation::{self, IsolationLevel};
 use crate::statements::{self, Tx, claim, workers};
 use crate::{schema, server};
@@ -60,7 +60,8 @@ impl MySqlBackend {
         storage: server::Storage,
         isolation_level: Option<IsolationLevel>,
     ) -> MySqlBackend {
-        let (time, updates) = (Arc::new(Time { injected: clock, jumps: Pace::default() }), RunUpdates::in_process());
+        let time = Arc::new(Time { injected: clock, jumps: Pace::default() });
+        let updates = RunUpdates::in_process();
         let backlog = Backlog::for_concurrent_writers();
         MySqlBackend {
             sessions,
@@ -79,9 +80,9 @@ impl MySqlBackend {
     }
 
     async fn read(&self, query: Query) -> Result<Rows, Fault> {
-        let lane = match query.typed() {
+        let kind = match query.typed() {
             TypedQuery::Trouble { reply } => {
-                let missing = self.sessions.run(Lane::Lookups, work!(pipeline, [] schema::problem(pipeline).await));
+                let missing = self.sessions.run(WorkKind::Lookups, work!(pipeline, [] schema::problem(pipeline).await));
                 let problem = missing.await?.or_else(|| self.schema_error().clone());
                 return Ok(reply.with(problem.map(|problem| format!("runs wait until this is fixed: {problem}"))));
             }
@@ -92,7 +93,7 @@ impl MySqlBackend {
                     let index = Vec::from_iter(schema::missing_index(pipeline).await?);
                     Ok([settings.problems(storage), settings.warnings(storage), index].concat())
                 });
-                return Ok(reply.with(self.sessions.run(Lane::Searches, warnings).await?));
+                return Ok(reply.with(self.sessions.run(WorkKind::Searches, warnings).await?));
             }
             TypedQuery::Orphans { grace: &grace, limit: &limit, reply } => {
                 let time = &self.time;
@@ -100,26 +101,29 @@ impl MySqlBackend {
                     let now = statements::now(pipeline, time.injected()).await?;
                     statements::orphans(pipeline, time.without_jump(now, grace).minus(grace), limit).await
                 });
-                return Ok(reply.with(self.sessions.run(Lane::Lookups, find).await?));
+                return Ok(reply.with(self.sessions.run(WorkKind::Lookups, find).await?));
             }
-            TypedQuery::Pauses { .. } => Lane::Leases,
-            _ if query.is_search() => Lane::Searches,
-            _ => Lane::Lookups,
+            TypedQuery::Pauses { .. } => WorkKind::Leases,
+            _ if query.is_search() => WorkKind::Searches,
+            _ => WorkKind::Lookups,
         };
-        let (time, is_proof, query) = (&self.time, proves_a_commit(&query), Arc::new(query));
+        let time = &self.time;
+        let is_proof = proves_a_commit(&query);
+        let query = Arc::new(query);
         let read = work!(pipeline, [time, query] Tx::new(pipeline, time.injected()).query(&query).await);
-        if is_proof { self.sessions.read_confirmed(lane, read).await } else { self.sessions.run(lane, read).await }
+        if is_proof { self.sessions.read_confirmed(kind, read).await } else { self.sessions.run(kind, read).await }
     }
 
     async fn claim_due(&self, claim: Arc<Claim>) -> Result<Vec<Claimed>, Fault> {
-        let (time, request) = (&self.time, Arc::clone(&claim));
+        let time = &self.time;
+        let request = Arc::clone(&claim);
         let poll = work!(pipeline, [time, request] {
             let now = statements::now(pipeline, time.injected()).await?;
             // Idle polls also observe the clock, so that a jump is ignored for one lease from when it happened.
             time.without_jump(now, request.lease);
             claim::is_any_due(pipeline, &request, now).await
         });
-        if !self.sessions.run(Lane::Claims, poll).await? {
+        if !self.sessions.run(WorkKind::Claims, poll).await? {
             return Ok(Vec::new());
         }
         let backlog = &self.backlog;
@@ -128,36 +132,45 @@ impl MySqlBackend {
             let now = statements::now(pipeline, time.injected()).await?;
             claim::claim(pipeline, &backlog, &claim, (now, time.without_jump(now, claim.lease))).await
         });
-        self.sessions.transact(Lane::Claims, take).await
+        self.sessions.transact(WorkKind::Claims, take).await
     }
 
     /// Commits lock a run only briefly, but an application's transaction can lock one for long. That must not cost the
     /// worker its other leases, so the renewal waits only for the runs that it could not lock at once. If a run stays
     /// locked, renewals fail until half of its lease is over, and then report that lease as lost.
     async fn renew_leases(&self, worker: WorkerId, lease: Duration) -> Result<Vec<Lease>, Fault> {
-        let (sessions, worker, injected) = (&self.sessions, &worker, self.time.injected());
-        let now = sessions.run(Lane::Leases, work!(pipeline, [] statements::now(pipeline, injected).await)).await?;
-        let (until, started) = (now.plus(lease), Instant::now());
+        let sessions = &self.sessions;
+        let worker = &worker;
+        let injected = self.time.injected();
+        let now = sessions.run(WorkKind::Leases, work!(pipeline, [] statements::now(pipeline, injected).await)).await?;
+        let until = now.plus(lease);
+        let started = Instant::now();
         // Renew the runs that can be locked at once. `locked` gets the others, which are then retried.
         let all = work!(pipeline, [worker] {
             let runs = workers::renew(pipeline, &worker, until).await?;
             workers::renew_runs(pipeline, &worker, runs, until, false).await
         });
-        let (mut locked, mut waits) = (sessions.transact(Lane::Leases, all).await?, true);
-        while !locked.is_empty() && (waits || started.elapsed() < RENEWAL_TIMEOUT.min(lease / 4)) {
-            // After one wait, poll: a commit that is blocked itself releases its runs only while it backs off.
+        let mut locked = sessions.transact(WorkKind::Leases, all).await?;
+        // The first retry waits for the locks. Later ones poll, because a commit that is blocked itself releases its
+        // runs only while it backs off.
+        let mut waits = true;
+        while !locked.is_empty() {
+            if !waits && started.elapsed() >= RENEWAL_TIMEOUT.min(lease / 4) {
+                break;
+            }
             tokio::time::sleep(if waits { Duration::ZERO } else { LOCK_BACKOFF / 3 }).await;
             let rest =
                 work!(pipeline, [worker, locked] workers::renew_runs(pipeline, &worker, locked, until, waits).await);
-            (locked, waits) = (sessions.transact(Lane::Leases, rest).await?, false);
+            locked = sessions.transact(WorkKind::Leases, rest).await?;
+            waits = false;
         }
         // Read the leases back. If a run is still locked and has over half a lease left, fail, so that the caller tries
         // again. Any other lease that was not extended is left out of the result, which reports it as lost.
         let read = work!(pipeline, [worker] workers::leases(pipeline, &worker).await);
         let (renewed, missed): (Vec<_>, Vec<_>) =
-            sessions.run(Lane::Leases, read).await?.into_iter().partition(|(_, end)| *end >= until);
-        let half = now.plus(started.elapsed() + lease / 2);
-        match missed.iter().find(|(held, end)| locked.contains(&held.run) && *end > half) {
+            sessions.run(WorkKind::Leases, read).await?.into_iter().partition(|(_, end)| *end >= until);
+        let half_a_lease_from_now = now.plus(started.elapsed() + lease / 2);
+        match missed.iter().find(|(held, end)| locked.contains(&held.run) && *end > half_a_lease_from_now) {
             Some((held, _)) => Err(StoreError::Unavailable(format!("a transaction locks the run {}", held.run)).into()),
             None => Ok(renewed.into_iter().map(|(held, _)| held).collect()),
         }
@@ -189,12 +202,14 @@ impl Backend for MySqlBackend {
     fn now(&self) -> StoreFuture<'_, Timestamp> {
         match self.time.injected() {
             Some(now) => Box::pin(std::future::ready(Ok(now))),
-            None => boxed(self.sessions.run(Lane::Lookups, work!(pipeline, [] statements::now(pipeline, None).await))),
+            None => {
+                boxed(self.sessions.run(WorkKind::Lookups, work!(pipeline, [] statements::now(pipeline, None).await)))
+            }
         }
     }
 
     fn server_identity(&self) -> StoreFuture<'_, Option<String>> {
-        boxed(self.sessions.run(Lane::Lookups, work!(pipeline, [] server::identity(pipeline).await)))
+        boxed(self.sessions.run(WorkKind::Lookups, work!(pipeline, [] server::identity(pipeline).await)))
     }
 
     fn query(&self, query: Query) -> StoreFuture<'_, Rows> {
@@ -202,18 +217,20 @@ impl Backend for MySqlBackend {
     }
 
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
-        let lane = match mutation {
-            Mutation::EnrollWorker { .. } | Mutation::ReleaseWorker(_) => Lane::Leases,
-            Mutation::SwapRegister { .. } => Lane::Commits,
-            _ => Lane::Writes,
+        let kind = match mutation {
+            Mutation::EnrollWorker { .. } | Mutation::ReleaseWorker(_) => WorkKind::Leases,
+            Mutation::SwapRegister { .. } => WorkKind::Commits,
+            _ => WorkKind::Writes,
         };
-        let (time, mutation) = (&self.time, Arc::new(mutation));
+        let time = &self.time;
+        let mutation = Arc::new(mutation);
         let apply = work!(pipeline, [time, mutation] Tx::new(pipeline, time.injected()).apply(&mutation).await);
-        boxed(self.sessions.transact(lane, apply))
+        boxed(self.sessions.transact(kind, apply))
     }
 
     fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>> {
-        let (time, lane) = (&self.time, if job.is_commit() { Lane::Commits } else { Lane::Writes });
+        let time = &self.time;
+        let kind = if job.is_commit() { WorkKind::Commits } else { WorkKind::Writes };
         // The first attempt of a commit assumes that the keys of new runs are free, which saves a lookup. If one is
         // taken, the unique index rejects it, and the retry looks the keys up.
         let is_first_commit = Arc::new(AtomicBool::new(job.is_commit()));
@@ -223,8 +240,8 @@ impl Backend for MySqlBackend {
             Ok((job.run(&mut tx).await?, tx.made_due))
         });
         Box::pin(async move {
-            let result = self.sessions.transact(lane, run).await;
-            if matches!(lane, Lane::Commits) {
+            let result = self.sessions.transact(kind, run).await;
+            if matches!(kind, WorkKind::Commits) {
                 let missing =
                     result.as_ref().err().filter(|fault| fault.is_schema_error()).and_then(Fault::server_error);
                 *self.schema_error() = missing.map(|error| error.message().to_owned());

@@ -1,7 +1,7 @@
 //! The blob store, in the table `saga_blobs`.
 
 use crate::backend::boxed;
-use crate::connection::{Lane, sql, work};
+use crate::connection::{WorkKind, sql, work};
 use crate::statements::now;
 use crate::store::MySqlStore;
 use saga_core::blobs::BlobStore;
@@ -10,23 +10,24 @@ use saga_core::{RunId, Timestamp};
 
 impl BlobStore for MySqlStore {
     fn put(&self, run: RunId, digest: &str, bytes: Vec<u8>) -> StoreFuture<'_, ()> {
-        let (piece, injected) = (sql!("?, ?", run, digest), self.backend().time.injected());
+        let piece = sql!("?, ?", run, digest);
+        let injected = self.backend().time.injected();
         let put = work!(pipeline, [piece, bytes] {
             let written = now(pipeline, injected).await?;
             pipeline.push_replica_guard();
             pipeline.execute(sql!("REPLACE INTO saga_blobs VALUES (?, ?, ?)", piece, written, bytes)).await.map(drop)
         });
-        boxed(self.sessions().run(Lane::Writes, put))
+        boxed(self.sessions().run(WorkKind::Writes, put))
     }
 
     fn get(&self, run: RunId, digest: &str) -> StoreFuture<'_, Option<Vec<u8>>> {
         let sql = sql!("SELECT bytes FROM saga_blobs WHERE run = ? AND digest = ?", run, digest);
-        boxed(self.sessions().run(Lane::Lookups, work!(pipeline, [sql] Ok(pipeline.select(sql).await?.pop()))))
+        boxed(self.sessions().run(WorkKind::Lookups, work!(pipeline, [sql] Ok(pipeline.select(sql).await?.pop()))))
     }
 
     fn owners(&self) -> StoreFuture<'_, Vec<RunId>> {
         let owners = work!(pipeline, [] pipeline.select(sql!("SELECT DISTINCT run FROM saga_blobs")).await);
-        boxed(self.sessions().run(Lane::Searches, owners))
+        boxed(self.sessions().run(WorkKind::Searches, owners))
     }
 
     fn remove(&self, run: RunId, written_before: Timestamp) -> StoreFuture<'_, ()> {
@@ -35,6 +36,6 @@ impl BlobStore for MySqlStore {
             pipeline.push_replica_guard();
             pipeline.execute(sql).await.map(drop)
         });
-        boxed(self.sessions().run(Lane::Writes, remove))
+        boxed(self.sessions().run(WorkKind::Writes, remove))
     }
 }

@@ -1,6 +1,6 @@
 //! Starts, signals and cancels runs in the caller's transaction.
 
-use crate::connection::{Fault, Lane, sql, work};
+use crate::connection::{Fault, WorkKind, sql, work};
 use crate::shared_transaction::SharedTx;
 use crate::store::MySqlStore;
 use saga_core::ClientError;
@@ -64,7 +64,7 @@ async fn check(store: &MySqlStore, connection: &mut MySqlConnection) -> Result<(
     // Run the same query on the store's connection and on the caller's, and compare the results.
     let select = &sql!("SELECT {IDENTITY}, @@autocommit = 1");
     let read = work!(own, [select] own.select::<(String, bool)>(select).await);
-    let expected = store.sessions().run(Lane::Lookups, read).await?;
+    let expected = store.sessions().run(WorkKind::Lookups, read).await?;
     let cause = match SharedTx::of_caller(store, connection).pipeline().select::<(String, bool)>(select.clone()).await {
         Ok(found) if expected == found => return Ok(()),
         // After a deadlock, such a connection would begin another transaction, and the check would pass.

@@ -1,6 +1,6 @@
 //! The isolation level of transactional steps, and the warning for a program whose level may have changed.
 
-use crate::connection::{Fault, Lane, Sessions, sql, work};
+use crate::connection::{Fault, Sessions, WorkKind, sql, work};
 use sqlx::{Executor, Row};
 
 /// The isolation level of transactional steps: see
@@ -48,7 +48,7 @@ const WARNING: &str = "transactional steps have the isolation level of their poo
 pub(crate) async fn warning(sessions: &Sessions) -> Option<String> {
     let is_unchanged =
         is_new_store(sessions).await.unwrap_or(false) || pool_reads_committed(sessions).await.unwrap_or(false);
-    (!is_unchanged).then(|| WARNING.to_owned())
+    if is_unchanged { None } else { Some(WARNING.to_owned()) }
 }
 
 async fn is_new_store(sessions: &Sessions) -> Result<bool, Fault> {
@@ -56,7 +56,7 @@ async fn is_new_store(sessions: &Sessions) -> Result<bool, Fault> {
         let select = sql!("SELECT 1 FROM saga_registers WHERE name = ?", CREATION_REGISTER);
         Ok(!pipeline.fetch(select).await?.is_empty())
     });
-    sessions.run(Lane::Lookups, find).await
+    sessions.run(WorkKind::Lookups, find).await
 }
 
 async fn pool_reads_committed(sessions: &Sessions) -> Result<bool, sqlx::Error> {

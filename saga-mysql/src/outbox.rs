@@ -1,7 +1,7 @@
 //! The transactional outbox: steps write messages, and a relay delivers them.
 
 use crate::backend::boxed;
-use crate::connection::{Fault, Lane, work};
+use crate::connection::{Fault, WorkKind, work};
 use crate::statements::{messages, now};
 use crate::step_transaction::MySqlTransaction;
 use crate::store::MySqlStore;
@@ -25,16 +25,21 @@ impl MySqlTransaction {
     /// Also returns an error, without writing, if the target could never accept the message, the key is longer than
     /// 1,024 bytes, or the message exceeds `max_allowed_packet`. [`Undeliverable::within`] extracts the reason from it.
     pub async fn publish(&mut self, topic: &str, key: &str, body: impl Into<Vec<u8>>) -> Result<Uuid, sqlx::Error> {
-        let (body, run, injected) = (body.into(), self.run, self.store.backend().time.injected());
+        let body = body.into();
+        let run = self.run;
+        let injected = self.store.backend().time.injected();
         let undeliverable = |reason: Undeliverable| sqlx::Error::Encode(Box::new(reason));
         self.store.targets.accept(topic, key, &body).map_err(undeliverable)?;
         if key.len() > LONGEST_KEY {
             let reason = format!("the message's key has {} bytes; the limit is {LONGEST_KEY}", key.len());
             return Err(undeliverable(Undeliverable::new(reason)));
         }
-        let (id, pipeline) = (self.message_ids.generate(topic, key), &mut self.pipeline());
+        let id = self.message_ids.generate(topic, key);
+        let pipeline = &mut self.pipeline();
         let write = async {
-            let (key, topic, written) = (key.to_owned(), topic.to_owned(), now(pipeline, injected).await?);
+            let key = key.to_owned();
+            let topic = topic.to_owned();
+            let written = now(pipeline, injected).await?;
             messages::add(pipeline, &Message { id, key, number: 0, topic, body, attempt: 0, written }, run);
             pipeline.flush().await
         };
@@ -48,25 +53,26 @@ impl MySqlTransaction {
 
 impl Outbox for MySqlStore {
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>> {
-        let (after, injected) = (after.to_owned(), self.backend().time.injected());
+        let after = after.to_owned();
+        let injected = self.backend().time.injected();
         boxed(async move {
             let find = work!(pipeline, [after] {
                 let now = now(pipeline, injected).await?;
                 Ok((messages::available(pipeline, &after, limit as usize, now).await?, now))
             });
-            let (ids, now) = self.sessions().run(Lane::Lookups, find).await?;
+            let (ids, now) = self.sessions().run(WorkKind::Lookups, find).await?;
             if ids.is_empty() {
                 return Ok(Vec::new());
             }
             let take = work!(pipeline, [ids] messages::take(pipeline, &ids, now, now.plus(hold)).await);
-            Ok(ReservedRow::into_messages(self.sessions().transact(Lane::Writes, take).await?, self).await)
+            Ok(ReservedRow::into_messages(self.sessions().transact(WorkKind::Writes, take).await?, self).await)
         })
     }
 
     fn delivered(&self, deliveries: Vec<Delivery>) -> StoreFuture<'_, ()> {
         let attempts = Vec::from_iter(deliveries.into_iter().map(|Delivery { message, attempt }| (message, attempt)));
         let delete = work!(pipeline, [attempts] messages::delete(pipeline, &attempts).await);
-        boxed(self.sessions().transact(Lane::Writes, delete))
+        boxed(self.sessions().transact(WorkKind::Writes, delete))
     }
 
     fn failed(&self, delivery: Delivery, pause: Duration) -> StoreFuture<'_, ()> {
@@ -74,12 +80,13 @@ impl Outbox for MySqlStore {
     }
 
     fn undelivered(&self, delivery: Delivery, reason: String, next: AfterFailure) -> StoreFuture<'_, ()> {
-        let (reason, injected) = (rules::cause(&reason), self.backend().time.injected());
+        let reason = rules::cause(&reason);
+        let injected = self.backend().time.injected();
         let fail = work!(pipeline, [reason] {
             let now = now(pipeline, injected).await?;
             messages::fail(pipeline, delivery, &reason, next, now).await
         });
-        boxed(self.sessions().transact(Lane::Writes, fail))
+        boxed(self.sessions().transact(WorkKind::Writes, fail))
     }
 
     fn count_stuck(&self, age: Duration, limit: u32) -> StoreFuture<'_, Option<StuckMessages>> {
@@ -88,7 +95,7 @@ impl Outbox for MySqlStore {
             let before = now(pipeline, injected).await?.minus(age);
             messages::count_stuck(pipeline, before, limit).await
         });
-        boxed(self.sessions().run(Lane::Lookups, count))
+        boxed(self.sessions().run(WorkKind::Lookups, count))
     }
 
     fn targets(&self) -> Targets {

@@ -83,12 +83,12 @@ pub(crate) async fn migrate(pipeline: &mut Pipeline<'_>) -> Result<(), Fault> {
     if !applied.as_ref().is_err_and(Fault::is_lost) {
         pipeline.fetch(sql!("DO RELEASE_LOCK({LOCK})")).await?;
     }
-    applied.map_err(|fault| match fault.server_error().filter(|_| fault.is_schema_error()) {
-        Some(error) => Fault::Store(StoreError::NotAStore(format!(
+    applied.map_err(|fault| match fault.server_error() {
+        Some(error) if fault.is_schema_error() => Fault::Store(StoreError::NotAStore(format!(
             "the store's tables cannot be created ({error}). Grant the user `CREATE`, or have an administrator run the \
              script from `saga store migrate --print` or `MySqlStore::migrations`"
         ))),
-        None => fault,
+        _ => fault,
     })
 }
 
@@ -106,7 +106,8 @@ async fn apply(pipeline: &mut Pipeline<'_>) -> Result<(), Fault> {
 
 /// Describes the tables that are missing or not transactional, if there are any.
 pub(crate) async fn problem(pipeline: &mut Pipeline<'_>) -> Result<Option<String>, Fault> {
-    let (found, statements) = (tables(pipeline).await?, statements(&script(0)));
+    let found = tables(pipeline).await?;
+    let statements = statements(&script(0));
     let created =
         statements.iter().filter_map(|text| text.strip_prefix("CREATE TABLE IF NOT EXISTS ")?.split(' ').next());
     let problems = Vec::from_iter(created.filter_map(|table| match found.get(table).map(String::as_str) {
@@ -114,7 +115,7 @@ pub(crate) async fn problem(pipeline: &mut Pipeline<'_>) -> Result<Option<String
         Some(engine) => Some(format!("the table {table} must use InnoDB, not {engine}")),
         None => Some(format!("the table {table} is missing, or the user has no privilege on it")),
     }));
-    Ok((!problems.is_empty()).then(|| problems.join("; ")))
+    Ok(if problems.is_empty() { None } else { Some(problems.join("; ")) })
 }
 
 /// Advises the index on states if a large store lacks it. It is not a migration, because the store's user need not have
@@ -129,5 +130,9 @@ pub(crate) async fn missing_index(pipeline: &mut Pipeline<'_>) -> Result<Option<
         Err(fault) if fault.is_schema_error() => false,
         found => found?.is_empty(),
     };
-    Ok((is_missing && !pipeline.fetch(large).await?.is_empty()).then(|| ADVICE.to_owned()))
+    if !is_missing {
+        return Ok(None);
+    }
+    let is_large = !pipeline.fetch(large).await?.is_empty();
+    Ok(if is_large { Some(ADVICE.to_owned()) } else { None })
 }

@@ -63,25 +63,32 @@ impl Settings {
     /// Returns whether the server has `SKIP LOCKED`.
     fn is_supported(&self) -> bool {
         let numbers: Vec<u32> = self.get("version").split(['.', '-']).map_while(|part| part.parse().ok()).collect();
-        numbers >= if self.is_mariadb() { vec![10, 6] } else { vec![8, 0, 1] }
+        let oldest_supported = if self.is_mariadb() { vec![10, 6] } else { vec![8, 0, 1] };
+        numbers >= oldest_supported
     }
 
     /// Describes the setting that lets a commit return before the storage has it, if it is set.
     fn early_commits(&self) -> Option<String> {
         // The value 3 exists only in MariaDB, and syncs more often than 1.
-        let value = Some(self.get(LOG_FLUSH)).filter(|value| !["1", "3"].contains(value))?;
+        let value = self.get(LOG_FLUSH);
+        if matches!(value, "1" | "3") {
+            return None;
+        }
         Some(format!("`{LOG_FLUSH}` is {value}, but must be 1, so that a crash cannot lose commits"))
     }
 
     /// Describes a setting that loses commits on any storage. An existing store on durable storage only gets a warning,
     /// so that a deployment that already uses it keeps working.
     pub(crate) fn problem_for_new_store(&self) -> Option<String> {
-        self.early_commits().filter(|_| self.get(LOG_FLUSH) == "0")
+        if self.get(LOG_FLUSH) == "0" { self.early_commits() } else { None }
     }
 
     /// Describes the risks that do not keep a store from opening.
     pub(crate) fn warnings(&self, storage: Storage) -> Vec<String> {
-        let mut warnings = Vec::from_iter(self.early_commits().filter(|_| storage.is_durable));
+        let mut warnings = Vec::new();
+        if storage.is_durable {
+            warnings.extend(self.early_commits());
+        }
         for role in ["master", "source"] {
             if self.get(&format!("rpl_semi_sync_{role}_enabled")) == "ON"
                 && self.get(&format!("Rpl_semi_sync_{role}_status")) == "OFF"
@@ -97,11 +104,15 @@ impl Settings {
 
     /// Describes each setting that makes the server unsafe on this storage.
     pub(crate) fn problems(&self, storage: Storage) -> Vec<String> {
-        let mut problems = Vec::from_iter(self.early_commits().filter(|_| !storage.is_durable));
+        let mut problems = Vec::new();
+        if !storage.is_durable {
+            problems.extend(self.early_commits());
+        }
         let mut check = |name: &str, is_wrong: &dyn Fn(&str) -> bool, expected: &str| {
-            problems.extend(
-                is_wrong(self.get(name)).then(|| format!("`{name}` is {}, but must be {expected}", self.get(name))),
-            );
+            let value = self.get(name);
+            if is_wrong(value) {
+                problems.push(format!("`{name}` is {value}, but must be {expected}"));
+            }
         };
         let has_binlog = self.get("log_bin") == "ON";
         check("version", &|_| !self.is_supported(), "at least MySQL 8.0 or MariaDB 10.6");

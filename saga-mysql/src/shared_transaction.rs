@@ -8,7 +8,7 @@
 //! In the names here, *committed* is a read on one of the store's connections, and *own* is one on the shared
 //! connection.
 
-use crate::connection::{Fault, Lane, Pipeline, Work, work};
+use crate::connection::{Fault, Pipeline, Work, WorkKind, work};
 use crate::statements::Tx;
 use crate::store::MySqlStore;
 use saga_core::store::RunRow;
@@ -74,8 +74,8 @@ impl<'a> SharedTx<'a> {
     /// Reads on one of the store's connections. A step's commit confirms the rows, but a caller may write nothing.
     async fn read(&self, work: impl Work<Rows>) -> Result<Rows, Fault> {
         match self.step {
-            Some(_) => self.store.sessions().run(Lane::Lookups, work).await,
-            None => self.store.sessions().read_confirmed(Lane::Lookups, work).await,
+            Some(_) => self.store.sessions().run(WorkKind::Lookups, work).await,
+            None => self.store.sessions().read_confirmed(WorkKind::Lookups, work).await,
         }
     }
 
@@ -179,7 +179,7 @@ impl Transaction for SharedTx<'_> {
     async fn key_registers(&mut self, names: &[String]) -> Result<Vec<(String, String)>, Fault> {
         let names = &names.to_vec();
         let read = work!(pipeline, [names] Tx::new(pipeline, None).key_registers(&names).await);
-        self.store.sessions().run(Lane::Lookups, read).await
+        self.store.sessions().run(WorkKind::Lookups, read).await
     }
 
     async fn store(&mut self, changes: Changes) -> Result<(), Fault> {

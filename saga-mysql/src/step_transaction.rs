@@ -5,7 +5,7 @@
 //! rejects them.
 
 use crate::backend::boxed;
-use crate::connection::{Fault, Lane, Pipeline, sql, work};
+use crate::connection::{Fault, Pipeline, WorkKind, sql, work};
 use crate::isolation::IsolationLevel;
 use crate::shared_transaction::SharedTx;
 use crate::store::MySqlStore;
@@ -59,12 +59,13 @@ impl Drop for MySqlTransaction {
         // This rolls the transaction back, but a running statement would keep its connection and its locks.
         self.connection.close_on_drop();
         // Unlike a connection's number, its named lock cannot belong to another connection after a restart.
-        let (store, xid) = (self.store.clone(), self.xid);
+        let store = self.store.clone();
+        let xid = self.xid;
         let kill = work!(pipeline, [] match pipeline.execute(sql!("KILL IS_USED_LOCK('{xid}')")).await {
             Err(fault) if fault.server_error().is_some() => Ok(false),
             killed => killed,
         });
-        tokio::spawn(async move { store.sessions().run(Lane::Writes, kill).await });
+        tokio::spawn(async move { store.sessions().run(WorkKind::Writes, kill).await });
     }
 }
 
@@ -94,7 +95,8 @@ impl MySqlTransaction {
     }
 
     async fn begin(store: MySqlStore, within: Duration) -> Result<MySqlTransaction, Fault> {
-        let (limits, xid) = (store.sessions().limits, Uuid::new_v4());
+        let limits = store.sessions().limits;
+        let xid = Uuid::new_v4();
         let set_level = store.backend().isolation_level.map_or("", IsolationLevel::statement);
         let connection = store.pool().acquire().await?;
         let mut transaction = MySqlTransaction {
@@ -144,9 +146,11 @@ impl MySqlTransaction {
     }
 
     async fn commit(mut self, append: Append) -> Result<Result<Written, Refused>, Fault> {
-        let (store, run) = (self.store.clone(), append.run);
+        let store = self.store.clone();
+        let run = append.run;
         let mut tx = SharedTx::of_step(&store, &mut self.connection, run);
-        let (written, made_due) = (execute_write(&mut tx, Write::Append(append)).await?, tx.made_due);
+        let written = execute_write(&mut tx, Write::Append(append)).await?;
+        let made_due = tx.made_due;
         if written.is_ok() {
             self.end(format!("XA END '{0}'; XA COMMIT '{0}' ONE PHASE", self.xid)).await?;
             store.backend().publish(&[run]);

@@ -1,7 +1,7 @@
 //! The public store type, and how it is opened.
 
 use crate::backend::MySqlBackend;
-use crate::connection::{Lane, Limits, Sessions, work};
+use crate::connection::{Limits, Sessions, WorkKind, work};
 use crate::options::MySqlOptions;
 use crate::schema;
 use crate::server::Settings;
@@ -71,13 +71,13 @@ impl MySqlOptions {
         let database = database.ok_or_else(|| StoreError::NotAStore(unnamed.to_owned()))?;
         let mut sessions = Sessions::new(pool, database, Limits { timeout: self.request_timeout, packet: usize::MAX });
 
-        let settings = sessions.run(Lane::Writes, work!(pipeline, [] Settings::read(pipeline).await)).await?;
+        let settings = sessions.run(WorkKind::Writes, work!(pipeline, [] Settings::read(pipeline).await)).await?;
         let problems = settings.problems(self.storage);
         if !problems.is_empty() {
             return Err(StoreError::Unsafe(problems.join("; ")));
         }
         if let Some(problem) = settings.problem_for_new_store()
-            && sessions.run(Lane::Writes, work!(pipeline, [] schema::version(pipeline).await)).await? == 0
+            && sessions.run(WorkKind::Writes, work!(pipeline, [] schema::version(pipeline).await)).await? == 0
         {
             return Err(StoreError::Unsafe(problem));
         }
@@ -91,7 +91,7 @@ impl MySqlOptions {
             if existing { schema::check_version(pipeline).await? } else { schema::migrate(pipeline).await? }
             schema::problem(pipeline).await
         });
-        if let Some(problem) = sessions.run(Lane::Writes, prepare).await? {
+        if let Some(problem) = sessions.run(WorkKind::Writes, prepare).await? {
             return Err(StoreError::NotAStore(problem));
         }
         let backend = MySqlBackend::new(sessions, self.clock, self.storage, self.isolation_level);

@@ -37,6 +37,7 @@ impl Fault {
         error.try_downcast_ref()
     }
 
+    /// Returns whether the server's error has one of these numbers, or a SQLSTATE in one of these classes.
     fn is_in(&self, numbers: &[u16], classes: &[&str]) -> bool {
         self.server_error().is_some_and(|error| {
             numbers.contains(&error.number())
@@ -64,7 +65,8 @@ impl Fault {
 
     /// Returns whether a table, a column or a privilege is missing.
     pub(crate) fn is_schema_error(&self) -> bool {
-        self.is_in(&[], &["42"]) && !self.is_in(REJECTIONS, &[]) && !self.is_in(LIMITS, &[])
+        let has_other_cause = self.is_in(REJECTIONS, &[]) || self.is_in(LIMITS, &[]);
+        self.is_in(&[], &["42"]) && !has_other_cause
     }
 
     /// Returns whether the statement was rejected because its XA transaction was rolled back or has ended.
@@ -74,7 +76,11 @@ impl Fault {
 
     /// Returns whether the connection must be closed. The outcome of a commit is then unknown.
     pub(crate) fn is_lost(&self) -> bool {
-        matches!(self, Fault::Sql(_)) && !self.is_conflict() && !self.is_schema_error() && self.refusal().is_none()
+        if !matches!(self, Fault::Sql(_)) {
+            return false;
+        }
+        let only_statement_failed = self.is_conflict() || self.is_schema_error() || self.refusal().is_some();
+        !only_statement_failed
     }
 
     /// Returns a refusal if the data caused the fault.

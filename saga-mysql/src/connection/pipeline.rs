@@ -83,9 +83,11 @@ impl<'c> Pipeline<'c> {
     pub(crate) fn push_rows(&mut self, head: &str, rows: impl IntoIterator<Item = impl Param>) {
         let mut rows = rows.into_iter().peekable();
         while rows.peek().is_some() {
-            let (mut sql, mut separator) = (sql!("{head} VALUES"), "(");
+            let mut sql = sql!("{head} VALUES");
+            let mut separator = "(";
             while let Some(row) = rows.next_if(|_| sql.size() < FULL) {
-                sql.text.push_str(std::mem::replace(&mut separator, ",("));
+                sql.text.push_str(separator);
+                separator = ",(";
                 row.add_to(&mut sql);
                 sql.text.push(')');
             }
@@ -136,7 +138,8 @@ impl<'c> Pipeline<'c> {
             let packet = self.limits.packet;
             return Err(Fault::Rejected(format!("a write has {size} bytes, but `max_allowed_packet` is {packet}")));
         }
-        let (mut queue, mut replies) = (queue.into_iter().peekable(), Vec::new());
+        let mut queue = queue.into_iter().peekable();
+        let mut replies = Vec::new();
         while let Some(next) = queue.peek() {
             // A bound statement is prepared and sent alone. The others get their values as literals, so that several
             // fit in one request. The store's own connections bind only large statements.
@@ -164,7 +167,8 @@ impl<'c> Pipeline<'c> {
         request: impl Execute<'static, MySql> + 'static,
         replies: &mut Vec<Reply>,
     ) -> Result<(), Fault> {
-        let (mut stream, mut rows) = (self.connection.fetch_many(request), Vec::new());
+        let mut stream = self.connection.fetch_many(request);
+        let mut rows = Vec::new();
         let receive = async {
             while let Some(item) = stream.try_next().await? {
                 match item {

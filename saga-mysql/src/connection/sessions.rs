@@ -24,7 +24,7 @@ use uuid::Uuid;
 
 /// A kind of work. Each kind has its own share of the connections, so that none can starve another.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Lane {
+pub(crate) enum WorkKind {
     Commits,
     Claims,
     Leases,
@@ -35,7 +35,7 @@ pub(crate) enum Lane {
     Searches,
 }
 
-/// The maximum number of connections for each [`Lane`].
+/// The maximum number of connections for each [`WorkKind`].
 const SHARES: [usize; 6] = [4, 1, 1, 2, 2, 2];
 
 const MAX_CONFLICTS: u32 = 50;
@@ -93,7 +93,8 @@ pub(crate) struct Sessions {
     /// Whether the server is known to have a timeout for idle transactions. MySQL has only one for idle connections.
     pub(crate) has_transaction_timeout: bool,
     idle: Mutex<Vec<Session>>,
-    lanes: [Semaphore; SHARES.len()],
+    /// The permits to use a connection, for each [`WorkKind`].
+    permits: [Semaphore; SHARES.len()],
 }
 
 struct Session {
@@ -111,6 +112,13 @@ enum Mode<T> {
     Transaction,
     /// Without a transaction. The function returns whether the result must survive a failover.
     Plain(fn(&T) -> bool),
+}
+
+/// The end of an attempt whose outcome is known.
+struct Attempted<T> {
+    result: Result<T, Fault>,
+    /// Whether the connection can be used again.
+    is_usable: bool,
 }
 
 impl Session {
@@ -145,8 +153,9 @@ impl Session {
 
 impl Sessions {
     pub(crate) fn new(pool: MySqlPool, database: String, limits: Limits) -> Sessions {
-        let (scope, lanes) = (Scope { database, prefix: "" }, SHARES.map(Semaphore::new));
-        Sessions { pool, scope, limits, has_transaction_timeout: false, idle: Mutex::default(), lanes }
+        let scope = Scope { database, prefix: "" };
+        let permits = SHARES.map(Semaphore::new);
+        Sessions { pool, scope, limits, has_transaction_timeout: false, idle: Mutex::default(), permits }
     }
 
     /// Wraps a connection of the application.
@@ -160,24 +169,26 @@ impl Sessions {
     }
 
     /// Runs `work` without a transaction. It must be safe to repeat.
-    pub(crate) async fn run<T: Send>(&self, lane: Lane, work: impl Work<T>) -> Result<T, Fault> {
-        self.retry(lane, Mode::Plain(|_| false), work).await
+    pub(crate) async fn run<T: Send>(&self, kind: WorkKind, work: impl Work<T>) -> Result<T, Fault> {
+        self.retry(kind, Mode::Plain(|_| false), work).await
     }
 
     /// Like [`Sessions::run`], for a read whose caller takes the rows as proof of a commit.
-    pub(crate) async fn read_confirmed(&self, lane: Lane, work: impl Work<Rows>) -> Result<Rows, Fault> {
-        self.retry(lane, Mode::Plain(|rows: &Rows| !rows.is_empty()), work).await
+    pub(crate) async fn read_confirmed(&self, kind: WorkKind, work: impl Work<Rows>) -> Result<Rows, Fault> {
+        self.retry(kind, Mode::Plain(|rows: &Rows| !rows.is_empty()), work).await
     }
 
     /// Runs `work` in a transaction, and commits it at most once.
-    pub(crate) async fn transact<T: Send>(&self, lane: Lane, work: impl Work<T>) -> Result<T, Fault> {
-        self.retry(lane, Mode::Transaction, work).await
+    pub(crate) async fn transact<T: Send>(&self, kind: WorkKind, work: impl Work<T>) -> Result<T, Fault> {
+        self.retry(kind, Mode::Transaction, work).await
     }
 
     /// Retries after conflicts, and once on a new connection if the old one was lost.
-    async fn retry<T: Send>(&self, lane: Lane, mode: Mode<T>, work: impl Work<T>) -> Result<T, Fault> {
-        let _permit = self.lanes[lane as usize].acquire().await;
-        let (mut conflicts, mut duplicates, mut was_lost) = (0, 0, false);
+    async fn retry<T: Send>(&self, kind: WorkKind, mode: Mode<T>, work: impl Work<T>) -> Result<T, Fault> {
+        let _permit = self.permits[kind as usize].acquire().await;
+        let mut conflicts = 0;
+        let mut duplicates = 0;
+        let mut was_lost = false;
         let started = Instant::now();
         loop {
             let idle = self.idle().pop();
@@ -185,16 +196,9 @@ impl Sessions {
                 Some(session) => session,
                 None => Box::pin(self.connect()).await?,
             };
-            let (result, is_usable) = match mode {
+            let Attempted { result, is_usable } = match mode {
                 Mode::Transaction => self.attempt_transaction(&mut session, &work).await?,
-                Mode::Plain(must_survive) => {
-                    let mut result = work(&mut Pipeline::own(&mut session.connection, self.limits)).await;
-                    if result.as_ref().is_ok_and(must_survive) {
-                        result = Box::pin(session.confirm_if_needed(self.limits)).await.and(result);
-                    }
-                    let is_usable = !result.as_ref().is_err_and(Fault::is_lost);
-                    (result, is_usable)
-                }
+                Mode::Plain(must_survive) => self.attempt_plain(&mut session, &work, must_survive).await,
             };
             if is_usable {
                 self.idle().push(Session { last_used: Instant::now(), ..session });
@@ -217,16 +221,32 @@ impl Sessions {
         }
     }
 
-    /// Runs `work` in one transaction. Returns its result, and whether the connection is still usable.
-    /// An inner error means that nothing was committed. The outer error means that the outcome is unknown.
+    /// Runs `work` without a transaction. Confirms what it has read if the result must survive a failover.
+    async fn attempt_plain<T: Send>(
+        &self,
+        session: &mut Session,
+        work: &impl Work<T>,
+        must_survive: fn(&T) -> bool,
+    ) -> Attempted<T> {
+        let mut result = work(&mut Pipeline::own(&mut session.connection, self.limits)).await;
+        if result.as_ref().is_ok_and(must_survive) {
+            result = Box::pin(session.confirm_if_needed(self.limits)).await.and(result);
+        }
+        let is_usable = !result.as_ref().is_err_and(Fault::is_lost);
+        Attempted { result, is_usable }
+    }
+
+    /// Runs `work` in one transaction. An error in [`Attempted::result`] means that nothing was committed. An error
+    /// from this function means that the outcome is unknown.
     async fn attempt_transaction<T: Send>(
         &self,
         session: &mut Session,
         work: &impl Work<T>,
-    ) -> Result<(Result<T, Fault>, bool), Fault> {
+    ) -> Result<Attempted<T>, Fault> {
         // Begin. `push` only queues a statement, so these are sent with the first request of `work`.
         let count = session.count_commit();
-        let (writer, commits) = (session.writer, session.commits);
+        let writer = session.writer;
+        let commits = session.commits;
         let mut pipeline = Pipeline::own(&mut session.connection, self.limits);
         if !self.has_transaction_timeout {
             // If this worker vanishes, the server must free its locks. MySQL can only time out the whole connection, so
@@ -250,11 +270,12 @@ impl Sessions {
                 pipeline.push(sql!("SET {TIMEOUTS}"));
             }
             result = match pipeline.flush().await {
-                Ok(_) => return Ok((result, true)),
+                Ok(_) => return Ok(Attempted { result, is_usable: true }),
                 // The connection broke, so the server may or may not have committed. Ask it on a new connection.
                 Err(fault) if fault.is_lost() && !fault.is_from_replica_guard() => {
                     let was_committed = self.was_committed(writer, commits).await?;
-                    return Ok((if was_committed { result } else { Err(fault) }, false));
+                    let result = if was_committed { result } else { Err(fault) };
+                    return Ok(Attempted { result, is_usable: false });
                 }
                 Err(fault) => Err(fault),
             };
@@ -262,8 +283,9 @@ impl Sessions {
         // A failed statement does not end its transaction, so roll back.
         let mut pipeline = Pipeline::own(&mut session.connection, self.limits);
         let rollback = vec![sql!("ROLLBACK"), sql!("SET {TIMEOUTS}")];
-        let is_usable = !result.as_ref().is_err_and(Fault::is_lost) && pipeline.fetch_each(rollback).await.is_ok();
-        Ok((result, is_usable))
+        let is_lost = result.as_ref().is_err_and(Fault::is_lost);
+        let is_usable = !is_lost && pipeline.fetch_each(rollback).await.is_ok();
+        Ok(Attempted { result, is_usable })
     }
 
     /// Looks up whether a lost connection made this commit. The row lock waits until its transaction has ended.

@@ -84,7 +84,8 @@ impl Sql {
     /// therefore means the same in every character set and SQL mode.
     pub(super) fn write_inline(&self, out: &mut Vec<u8>) {
         const DIGITS: &[u8; 16] = b"0123456789abcdef";
-        let (mut values, mut bytes) = (self.values.iter(), self.bytes.iter());
+        let mut values = self.values.iter();
+        let mut bytes = self.bytes.iter();
         for part in self.text.as_bytes().split(|byte| *byte == b'?') {
             out.extend(part);
             match values.next() {

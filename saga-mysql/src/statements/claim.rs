@@ -40,6 +40,7 @@ pub(crate) async fn claim(
     backlog.claim(&mut Due { pipeline, claim, is_due, now }, claim, now).await
 }
 
+/// The due runs, as one claim sees them.
 struct Due<'a, 'c> {
     pipeline: &'a mut Pipeline<'c>,
     claim: &'a Claim,
@@ -112,14 +113,16 @@ impl Queues for Due<'_, '_> {
 impl Due<'_, '_> {
     /// Leases the runs that are still due, except those that are locked, as by an application's open transaction.
     async fn lease_unlocked(&mut self, runs: Vec<RunId>) -> Result<HashMap<RunId, Claimed>, Fault> {
-        let (Due { pipeline, claim, is_due, now }, mut claimed) = (self, HashMap::new());
+        let Due { pipeline, claim, is_due, now } = self;
+        let mut claimed = HashMap::new();
         if runs.is_empty() {
             return Ok(claimed);
         }
         let still_due = sql!("run IN (?) AND ?", list(runs), *is_due);
         let rows =
             pipeline.fetch(sql!("{RUNS} FORCE INDEX (PRIMARY) WHERE ? FOR UPDATE SKIP LOCKED", still_due)).await?;
-        let (locked, until): (Vec<RunId>, _) = (all(&rows)?, now.plus(claim.lease));
+        let locked: Vec<RunId> = all(&rows)?;
+        let until = now.plus(claim.lease);
         let lease = sql!(
             "fence = fence + 1, claims = LEAST(claims + 1, ?), worker = ?, due = ?",
             u32::MAX,

@@ -17,6 +17,14 @@ impl Conditions {
         self
     }
 
+    /// Adds a condition if it applies.
+    fn and_if(mut self, applies: bool, condition: impl FnOnce() -> Sql) -> Conditions {
+        if applies {
+            self.0.push(condition());
+        }
+        self
+    }
+
     fn into_sql(self) -> Sql {
         Sql::join(self.0, " AND ", "TRUE")
     }
@@ -45,9 +53,9 @@ pub(super) fn runs(query @ RunQuery { filter, labels, listed, access, after, .. 
         list(listed.iter().map(|state| state.name()))
     );
     let conditions = Conditions(labels.iter().map(has_label).collect())
-        .and("r.ended = ?", only_open.then_some(false))
-        .and("r.state IN (?)", (!states.is_empty()).then(|| list(states)))
-        .and("?", query.needs_error.then(|| sql!("r.error IS NOT NULL")))
+        .and_if(only_open, || sql!("r.ended = ?", false))
+        .and_if(!states.is_empty(), || sql!("r.state IN (?)", list(states)))
+        .and_if(query.needs_error, || sql!("r.error IS NOT NULL"))
         .and("r.saga = ?", filter.saga.as_ref())
         .and("r.version = ?", filter.version)
         .and("r.tenant = ?", filter.tenant.as_ref())
@@ -61,7 +69,7 @@ pub(super) fn runs(query @ RunQuery { filter, labels, listed, access, after, .. 
         .and(&format!("{HAS_REVIEW} v.reference = ?)"), filter.reference.as_ref())
         .and("r.tenant IN (?)", access.tenants().map(list))
         .and(&format!("(r.owner IN (?) OR {HAS_REVIEW} v.owner IN (?)))"), access.owners().map(list))
-        .and("?", (!listed.is_empty()).then_some(is_listed))
+        .and_if(!listed.is_empty(), || is_listed)
         .and("?", after.map(|(at, run)| sql!("(r.created < ? OR r.created = ? AND r.run < ?)", at, at, run)));
     // The optimizer would rather read the whole history in order of age than sort the few open or abandoned runs.
     let index = if query.is_open_or_abandoned() { "IGNORE INDEX (by_age)" } else { "" };
@@ -92,7 +100,7 @@ pub(super) fn reviews(ReviewQuery { filter, access, after, .. }: &ReviewQuery) -
         sql!("v.opened >= ? AND (v.opened, v.run, v.review) > (?, ?, ?)", at, at, run, review)
     });
     Conditions::default()
-        .and("?", (!filter.settled).then(|| sql!("v.settled_at IS NULL")))
+        .and_if(!filter.settled, || sql!("v.settled_at IS NULL"))
         .and("v.run = ?", filter.run)
         .and("v.saga = ?", filter.saga.as_ref())
         .and("v.owner = ?", filter.owner.as_ref())

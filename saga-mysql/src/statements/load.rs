@@ -13,7 +13,8 @@ pub(super) fn statements(load: &Load, now: Timestamp) -> Result<Select, Fault> {
         TypedLoad::RunsByKey { keys, reply } => strict(
             reply,
             keys.chunk_by(|one, other| one.0 == other.0).map(|keys| {
-                let (tenant, keys) = (&keys[0].0, list(keys.iter().map(|(_, key)| key)));
+                let tenant = &keys[0].0;
+                let keys = list(keys.iter().map(|(_, key)| key));
                 sql!("SELECT * FROM saga_runs FORCE INDEX (by_key) WHERE tenant = ? AND run_key IN (?)", tenant, keys)
             }),
         ),

@@ -78,7 +78,7 @@ pub(crate) async fn available(
                 keys
             );
             let page: Vec<(Key, Uuid, bool)> = pipeline.select(sql).await?;
-            found.extend(page.iter().filter_map(|(_, id, is_free)| is_free.then_some(*id)));
+            found.extend(page.iter().filter(|(.., is_free)| *is_free).map(|(_, id, _)| *id));
             let Some((last, ..)) = page.get(KEYS_PER_PAGE - 1) else { break };
             keys = sql!("? AND message_key > ?", half, last);
         }
@@ -143,7 +143,8 @@ pub(crate) async fn fail(
             pipeline.push(sql!("INSERT INTO saga_dead_letters SELECT ? FROM saga_outbox WHERE id = ?", columns, id));
             pipeline.push(sql!("DELETE FROM saga_outbox WHERE id = ?", id));
             // A dead letter that blocks its key keeps its place in the numbering.
-            release_keys(pipeline, Vec::from_iter((!holds_key).then_some(position))).await?;
+            let released = if holds_key { Vec::new() } else { vec![position] };
+            release_keys(pipeline, released).await?;
         }
     }
     Ok(())

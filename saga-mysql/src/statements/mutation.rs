@@ -69,7 +69,8 @@ pub(super) async fn apply(pipeline: &mut Pipeline<'_>, mutation: &Mutation, now:
         Mutation::PutAssignment(assignment) => pipeline.push_rows("REPLACE INTO saga_assignments", [assignment]),
         Mutation::AppendAudit(entry) => {
             pipeline.push_rows("INSERT INTO saga_audit", [&**entry]);
-            let (number, hash) = (entry.recorded.number, &entry.hash);
+            let number = entry.recorded.number;
+            let hash = &entry.hash;
             pipeline.push(sql!("UPDATE saga_audit_end SET number = ?, hash = ?", number, hash));
         }
         Mutation::AddPause(row) => {

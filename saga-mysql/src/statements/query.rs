@@ -45,7 +45,8 @@ pub(super) async fn run(pipeline: &mut Pipeline<'_>, query: &Query, now: Timesta
 fn bounded_counts(query: &RunQuery, most: u64) -> Sql {
     let requested = if query.filter.states.is_empty() { &State::ALL[..] } else { &query.filter.states };
     let count = |state: State| {
-        let (mut query, limit) = (query.clone(), if state.is_terminal() { most } else { u64::MAX });
+        let mut query = query.clone();
+        let limit = if state.is_terminal() { most } else { u64::MAX };
         query.filter.states = vec![state];
         let runs = sql!("SELECT r.state FROM saga_runs r ? LIMIT ?", filter::runs(&query), limit);
         sql!("(SELECT state, COUNT(*) FROM (?) r GROUP BY state)", runs)
@@ -233,7 +234,8 @@ pub(crate) async fn orphans(pipeline: &mut Pipeline<'_>, before: Timestamp, limi
     const GROUP: &str = "saga, version, fingerprint";
     let due =
         pipeline.fetch(sql!("SELECT {GROUP} {OPEN} GROUP BY ended, {GROUP} HAVING MIN(due) <= ?", before)).await?;
-    let (due, served) = (decodable(&due), served(pipeline, before).await?);
+    let due = decodable(&due);
+    let served = served(pipeline, before).await?;
     let unserved = any_definition(due.iter().filter(|definition| !served.contains(definition)));
     let condition = sql!("? AND due <= ? AND quarantined IS NULL", unserved, before);
     pipeline.select(sql!("SELECT run {OPEN} AND ? ORDER BY due, run LIMIT ?", condition, limit)).await
