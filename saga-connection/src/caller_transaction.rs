@@ -114,8 +114,9 @@ impl OpenTransaction for CallerTransaction<'_> {
         let find = self.statement(FIND).bind(escape(tenant)).bind(escape(key));
         let found: Option<(Uuid, String, u32, String)> = self.json(find, "a run").await?;
         let Some((run, saga, version, fingerprint)) = found else { return Ok(None) };
-        let fingerprint = u64::from_str_radix(&fingerprint, 16).map(Fingerprint);
-        let fingerprint = fingerprint.map_err(|_| store_error(Error::Unexpected("a fingerprint")))?;
+        let Ok(fingerprint) = u64::from_str_radix(&fingerprint, 16).map(Fingerprint) else {
+            return Err(store_error(Error::Unexpected("a fingerprint")));
+        };
         Ok(Some((RunId(run), DefinitionRow { saga: unescape(&saga).into_owned(), version, fingerprint })))
     }
 
@@ -180,7 +181,8 @@ impl OpenTransaction for CallerTransaction<'_> {
     }
 
     async fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> Result<(), ClientError> {
-        let (run, kind) = (post.run, ItemKind::of(&post.kind));
+        let run = post.run;
+        let kind = ItemKind::of(&post.kind);
         let add = self
             .statement(ADD_ITEM)
             .bind(tenant)

@@ -90,7 +90,8 @@ impl<D: Driver> Database<D> {
     /// fails for a custom store without registers, which has no ID.
     pub async fn prune(&self, client: &Client, keep_for: Duration) -> Result<u64, Error> {
         let store = registers::store_id(client.store().registers().ok_or(Error::NoStoreId)?).await?;
-        let (mut after, mut deleted) = (Uuid::nil(), 0);
+        let mut after = Uuid::nil();
+        let mut deleted = 0;
         loop {
             // The store may share the pool, so hold no connection while it answers.
             let mut transaction = self.begin().await?;
@@ -98,6 +99,7 @@ impl<D: Driver> Database<D> {
             transaction.commit().await?;
             let Some(last) = runs.last() else { return Ok(deleted) };
             after = last.0;
+            // Delete only the rows of runs that the store no longer has.
             let existing = client.store().runs_by_id(runs.clone()).await?;
             runs.retain(|run| existing.iter().all(|row| row.run != *run));
             let mut transaction = self.begin().await?;
@@ -214,7 +216,8 @@ impl<D: Driver> OwnConnection<Transaction<D>> for Database<D> {
             if !has_ended {
                 return rolled_back.map(|()| Rollback::Complete).map_err(report);
             }
-            // Without the mark, a retry would repeat the writes. The attempt's timeout ends this loop.
+            // The function has ended the transaction itself, so some of its writes may have committed. Unless the
+            // barrier row is put in doubt, a retry would repeat them. The attempt's timeout ends this loop.
             while put_in_doubt::<D>(pool.clone(), &request).await.is_err() {
                 tokio::time::sleep(Duration::from_secs(1)).await;
             }
@@ -254,7 +257,8 @@ impl<D: Driver> JoinsTransactions for Database<D> {
         connection: Self::Connection<'a>,
         request: Request<T>,
     ) -> Self::Answer<'a, Result<T, ClientError>> {
-        let (store, transaction) = (self.store.clone(), Borrowed::<D>::erased(connection));
+        let store = self.store.clone();
+        let transaction = Borrowed::<D>::erased(connection);
         D::Mode::answer(Box::pin(async move {
             let rejected = |error: Error| Refused::Rejected(error.to_string());
             let store = store.ok_or_else(|| rejected(Error::NoStore))?;
