@@ -14,20 +14,26 @@ use saga_store::{Refused, Write, Written};
 use sqlx::PgConnection;
 use std::collections::HashMap;
 
-/// The writes with an unknown outcome, which their callers will retry. Maps each run to the fence and the journal
-/// length that its write expected.
+/// The state in which a write expects to find its run. Both numbers are 0 for a write that creates the run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Expected {
+    fence: u64,
+    length: u64,
+}
+
+/// The writes with an unknown outcome, which their callers will retry.
 #[derive(Debug, Default, Clone)]
-pub(crate) struct InDoubtWrites(HashMap<RunId, (u64, u64)>);
+pub(crate) struct InDoubtWrites(HashMap<RunId, Expected>);
 
 impl InDoubtWrites {
     /// Returns the write's run, fence and journal length, or `None` if it cannot be recognized later.
-    fn identify(write: &Write) -> Option<(RunId, (u64, u64))> {
+    fn identify(write: &Write) -> Option<(RunId, Expected)> {
         match write {
             // The ID is derived from the key, so another caller's start has the same one. Finding the run would not
             // prove that this write created it.
             Write::Create(new) if is_keyed_run(new.run) => None,
-            Write::Create(new) => Some((new.run, (0, 0))),
-            Write::Append(append) => Some((append.run, (append.fence, append.length))),
+            Write::Create(new) => Some((new.run, Expected { fence: 0, length: 0 })),
+            Write::Append(append) => Some((append.run, Expected { fence: append.fence, length: append.length })),
             Write::Post(_) => None,
         }
     }
@@ -65,6 +71,7 @@ pub(crate) async fn earlier_result(
     result: &Result<Outcome, Refused>,
 ) -> Result<Option<Written>, Fault> {
     match (write, result) {
+        // The retry has created the run, so the first attempt did not.
         (
             Write::Create(_),
             Ok(Outcome::Written(Written::Created { .. }) | Outcome::Delivered(Written::Created { .. }, _)),
@@ -72,13 +79,16 @@ pub(crate) async fn earlier_result(
         // The retry finds the run's own key in use, or its own register.
         (Write::Create(new), _) => {
             let row = statements.query(CREATED).bind(new.run.0).fetch_optional(connection).await?;
-            Ok(row.map(|row| decode(&row, 0)).transpose()?.map(|at| Written::Created { at }))
+            let Some(row) = row else { return Ok(None) };
+            Ok(Some(Written::Created { at: decode(&row, 0)? }))
         }
+        // The retry was refused. If the fence is the same and the journal has grown by exactly these entries, the first
+        // attempt wrote them.
         (Write::Append(append), Err(_)) => {
             let length = append.length.saturating_add(append.entries.len() as u64);
             let query = statements.query(WRITTEN).bind(append.run.0).bind(bigint(append.fence)).bind(bigint(length));
-            let at = query.fetch_optional(connection).await?.map(|row| decode(&row, 0)).transpose()?;
-            Ok(at.map(|at| Written::Appended { at, told: Vec::new() }))
+            let Some(row) = query.fetch_optional(connection).await? else { return Ok(None) };
+            Ok(Some(Written::Appended { at: decode(&row, 0)?, told: Vec::new() }))
         }
         _ => Ok(None),
     }

@@ -1,4 +1,7 @@
 //! Binds and executes the fast path's single statement.
+//!
+//! The writes of a [`Batch`] are turned into lists of rows: appends, new runs, children, messages and journal entries.
+//! Each column of a list becomes one parameter. [`Parts`] builds the SQL for the lists that are not empty.
 
 use super::sql::Parts;
 use crate::decode::decode;
@@ -49,16 +52,43 @@ pub(super) struct Committed {
     pub(super) recipients: RunMap<LoadedRun>,
 }
 
-/// Binds one column at a time: as scalars if the flag is set, and otherwise as arrays. It binds nothing without rows.
-struct Rows<'q, R>(Query<'q>, &'q [R], bool);
+/// A run to insert.
+struct NewRunRow<'a> {
+    new: &'a NewRun,
+    lease: Lease<'a>,
+    /// The run whose write creates this one: the parent of a child, or else the new run itself.
+    written_by: RunId,
+}
+
+/// An item that an append posts to a run's inbox.
+struct MessageRow<'a> {
+    post: &'a InboxPost,
+    lease: Lease<'a>,
+    sender: RunId,
+}
+
+/// A journal entry to insert.
+struct EntryRow<'a> {
+    run: RunId,
+    sequence: u64,
+    entry: &'a NewEntry,
+}
+
+/// Binds a list of rows, one column at a time. It binds nothing if the list is empty.
+struct Rows<'q, R> {
+    query: Query<'q>,
+    rows: &'q [R],
+    /// Whether the only row is bound as scalars. Otherwise each column is an array.
+    are_scalars: bool,
+}
 
 impl<'q, R> Rows<'q, R> {
     fn arrays(query: Query<'q>, rows: &'q [R]) -> Self {
-        Rows(query, rows, false)
+        Rows { query, rows, are_scalars: false }
     }
 
     fn scalars_if_one(query: Query<'q>, rows: &'q [R]) -> Self {
-        Rows(query, rows, rows.len() == 1)
+        Rows { query, rows, are_scalars: rows.len() == 1 }
     }
 
     fn bind<T>(self, of: impl Fn(&'q R) -> T) -> Self
@@ -66,13 +96,13 @@ impl<'q, R> Rows<'q, R> {
         T: Encode<'q, Postgres> + Type<Postgres> + PgHasArrayType + 'q,
         Vec<T>: Encode<'q, Postgres>,
     {
-        let Rows(query, rows, are_scalars) = self;
+        let Rows { query, rows, are_scalars } = self;
         let query = match rows {
             [] => query,
             [row] if are_scalars => query.bind(of(row)),
             _ => query.bind(column(rows, of)),
         };
-        Rows(query, rows, are_scalars)
+        Rows { query, rows, are_scalars }
     }
 }
 
@@ -83,25 +113,23 @@ pub(super) async fn execute(
     Batch { appends, new, added, deleted }: &Batch<'_>,
     clock: Option<Timestamp>,
 ) -> Result<Option<Committed>, Fault> {
-    // Collect the rows of each part. Children and messages carry their lease and the run that wrote them.
+    // Collect the rows of each part.
     let mut children = Vec::new();
     let mut messages = Vec::new();
     for (append, fast) in appends {
         let lease = fast.claim.map(|claim| (&claim.worker, claim.lease));
         match fast.related {
-            Some(RelatedWrite::Begin(child)) => children.push((&**child, lease, append.run)),
-            Some(RelatedWrite::Tell(post)) => messages.push((&**post, lease, append.run)),
+            Some(RelatedWrite::Begin(child)) => children.push(NewRunRow { new: child, lease, written_by: append.run }),
+            Some(RelatedWrite::Tell(post)) => messages.push(MessageRow { post, lease, sender: append.run }),
             None => {}
         }
     }
-    let new = column(new, |new| (*new, new.claim.as_ref().map(|(worker, lease)| (worker, *lease)), new.run));
-    let appended = appends.iter().map(|(append, _)| (append.run, append.length, &append.entries));
-    let mut entries: Vec<(RunId, u64, &NewEntry)> = Vec::with_capacity(2 * (appends.len() + new.len()));
-    let created = new.iter().chain(&children).map(|(new, ..)| (new.run, 0, &new.entries));
-    for (run, length, run_entries) in appended.chain(created) {
-        // The length is not validated yet, so the sum could overflow.
-        entries.extend((1..).zip(run_entries).map(|(offset, entry)| (run, length.saturating_add(offset), entry)));
-    }
+    let new = column(new, |new| NewRunRow {
+        new,
+        lease: new.claim.as_ref().map(|(worker, lease)| (worker, *lease)),
+        written_by: new.run,
+    });
+    let entries = journal_entries(appends, &new, &children);
     let taken = appends.iter().flat_map(|(append, _)| append.inbox_taken.iter().map(|number| (append.run, *number)));
     let taken = Vec::from_iter(taken);
     let parts = Parts {
@@ -116,22 +144,19 @@ pub(super) async fn execute(
     };
     // Bind the parameters in the order in which `Parts::build` numbers them.
     let query = statements.query(parts.text()).bind(clock.map(Timestamptz));
-    let query = bind_appends(bind_registers(query, added), appends, parts.releases);
-    let query = bind_new_runs(Rows::scalars_if_one(query, &new)).0;
-    let mut query = bind_new_runs(Rows::arrays(query, &children)).bind(|(.., parent)| parent.0).0;
+    let query = bind_registers(query, added);
+    let query = bind_appends(query, appends, parts.releases);
+    let query = bind_new_runs(Rows::scalars_if_one(query, &new)).query;
+    let mut query = bind_new_runs(Rows::arrays(query, &children)).bind(|child| child.written_by.0).query;
     if parts.messages {
-        let runs = appends.iter().map(|(append, _)| append.run.0).chain(messages.iter().map(|(post, ..)| post.run.0));
-        query = bind_messages(query.bind(Vec::from_iter(runs)), &messages);
+        let appended_runs = appends.iter().map(|(append, _)| append.run.0);
+        let recipients = messages.iter().map(|message| message.post.run.0);
+        query = query.bind(Vec::from_iter(appended_runs.chain(recipients)));
+        query = bind_messages(query, &messages);
     }
-    let query = Rows::arrays(query, &taken).bind(|(run, _)| run.0).bind(|(_, number)| bigint(*number)).0;
-    let query = Rows::arrays(bind_registers(query, deleted), &entries)
-        .bind(|(run, ..)| run.0)
-        .bind(|(_, sequence, _)| bigint(*sequence))
-        .bind(|(.., entry)| escape(entry.kind))
-        .bind(|(.., entry)| entry.call.map(|call| i64::from(call.0)))
-        .bind(|(.., entry)| entry.step.as_deref().map(escape))
-        .bind(|(.., entry)| entry.body.as_slice())
-        .0;
+    let query = Rows::arrays(query, &taken).bind(|(run, _)| run.0).bind(|(_, number)| bigint(*number)).query;
+    let query = bind_registers(query, deleted);
+    let query = bind_entries(query, &entries);
     // The server sends the rows before it commits, so use `fetch_all`, which waits for the commit.
     let rows = query.fetch_all(connection).await?;
     let Some(first) = rows.first() else { return Ok(None) };
@@ -145,12 +170,44 @@ pub(super) async fn execute(
     Ok(first.try_get::<Option<Vec<Uuid>>, _>(0)?.map(|accepted| Committed { accepted, at, recipients }))
 }
 
+/// Numbers the entries of all writes. An append continues its run's journal, and a new run starts at 1.
+fn journal_entries<'a>(
+    appends: &'a [(&Append, FastWrite<'_>)],
+    new: &[NewRunRow<'a>],
+    children: &[NewRunRow<'a>],
+) -> Vec<EntryRow<'a>> {
+    let mut rows = Vec::with_capacity(2 * (appends.len() + new.len()));
+    for (append, _) in appends {
+        for (offset, entry) in (1..).zip(&append.entries) {
+            // The length is not validated yet, so the sum could overflow.
+            rows.push(EntryRow { run: append.run, sequence: append.length.saturating_add(offset), entry });
+        }
+    }
+    for created in new.iter().chain(children) {
+        for (sequence, entry) in (1..).zip(&created.new.entries) {
+            rows.push(EntryRow { run: created.new.run, sequence, entry });
+        }
+    }
+    rows
+}
+
+fn bind_entries<'q>(query: Query<'q>, entries: &'q [EntryRow<'_>]) -> Query<'q> {
+    Rows::arrays(query, entries)
+        .bind(|row| row.run.0)
+        .bind(|row| bigint(row.sequence))
+        .bind(|row| escape(row.entry.kind))
+        .bind(|row| row.entry.call.map(|call| i64::from(call.0)))
+        .bind(|row| row.entry.step.as_deref().map(escape))
+        .bind(|row| row.entry.body.as_slice())
+        .query
+}
+
 fn bind_registers<'q>(query: Query<'q>, registers: &'q [Register<'_>]) -> Query<'q> {
     Rows::arrays(query, registers)
         .bind(|register| register.run.0)
         .bind(|register| escape(register.name))
         .bind(|register| escape(register.value))
-        .0
+        .query
 }
 
 fn bind_appends<'q>(query: Query<'q>, appends: &'q [(&Append, FastWrite<'_>)], releases: bool) -> Query<'q> {
@@ -167,7 +224,7 @@ fn bind_appends<'q>(query: Query<'q>, appends: &'q [(&Append, FastWrite<'_>)], r
         .bind(|(append, _)| append.head.state.is_terminal())
         .bind(|(append, _)| bigint(append.entries.len() as u64));
     if !releases {
-        return rows.0;
+        return rows.query;
     }
     rows.bind(|(append, _)| append.then == LeaseAction::Keep && !append.head.state.is_terminal())
         .bind(|(_, fast)| match fast.release() {
@@ -180,39 +237,39 @@ fn bind_appends<'q>(query: Query<'q>, appends: &'q [(&Append, FastWrite<'_>)], r
             _ => None,
         })
         .bind(|(_, fast)| if let Some(RelatedWrite::Tell(post)) = fast.related { Some(post.run.0) } else { None })
-        .0
+        .query
 }
 
-fn bind_new_runs<'q, 'a>(rows: Rows<'q, (&'a NewRun, Lease<'a>, RunId)>) -> Rows<'q, (&'a NewRun, Lease<'a>, RunId)> {
-    rows.bind(|(new, ..)| new.run.0)
-        .bind(|(new, ..)| escape(&new.tenant))
-        .bind(|(new, ..)| escape(&new.key))
-        .bind(|(new, ..)| escape(&new.definition.saga))
-        .bind(|(new, ..)| i64::from(new.definition.version))
-        .bind(|(new, ..)| new.definition.fingerprint.to_string())
-        .bind(|(new, ..)| escape(&new.input_digest))
-        .bind(|(new, ..)| escape(&new.owner))
-        .bind(|(new, ..)| new.head.state.name())
-        .bind(|(new, ..)| new.head.step.as_deref().map(escape))
-        .bind(|(new, ..)| new.head.why.as_deref().map(escape))
-        .bind(|(new, ..)| new.head.error.as_deref().map(escape))
-        .bind(|(new, ..)| new.head.past_pivot)
-        .bind(|(new, ..)| bigint(new.entries.len() as u64))
-        .bind(|(_, lease, _)| lease.map(|(worker, _)| escape(&worker.0)))
-        .bind(|(_, lease, _)| interval(lease.map_or(Duration::ZERO, |(_, lease)| lease)))
-        .bind(|(new, ..)| new.priority().name())
+fn bind_new_runs<'q, 'a>(rows: Rows<'q, NewRunRow<'a>>) -> Rows<'q, NewRunRow<'a>> {
+    rows.bind(|row| row.new.run.0)
+        .bind(|row| escape(&row.new.tenant))
+        .bind(|row| escape(&row.new.key))
+        .bind(|row| escape(&row.new.definition.saga))
+        .bind(|row| i64::from(row.new.definition.version))
+        .bind(|row| row.new.definition.fingerprint.to_string())
+        .bind(|row| escape(&row.new.input_digest))
+        .bind(|row| escape(&row.new.owner))
+        .bind(|row| row.new.head.state.name())
+        .bind(|row| row.new.head.step.as_deref().map(escape))
+        .bind(|row| row.new.head.why.as_deref().map(escape))
+        .bind(|row| row.new.head.error.as_deref().map(escape))
+        .bind(|row| row.new.head.past_pivot)
+        .bind(|row| bigint(row.new.entries.len() as u64))
+        .bind(|row| row.lease.map(|(worker, _)| escape(&worker.0)))
+        .bind(|row| interval(row.lease.map_or(Duration::ZERO, |(_, lease)| lease)))
+        .bind(|row| row.new.priority().name())
 }
 
-fn bind_messages<'q>(query: Query<'q>, messages: &'q [(&InboxPost, Lease<'_>, RunId)]) -> Query<'q> {
+fn bind_messages<'q>(query: Query<'q>, messages: &'q [MessageRow<'_>]) -> Query<'q> {
     Rows::arrays(query, messages)
-        .bind(|(.., sender)| sender.0)
-        .bind(|(post, ..)| post.run.0)
-        .bind(|(post, ..)| ItemKind::of(&post.kind).name())
-        .bind(|(post, ..)| ItemKind::of(&post.kind).signal().map(|name| escape(name).into_owned()))
-        .bind(|(post, ..)| post.body.as_slice())
-        .bind(|(post, ..)| escape(&post.by))
-        .bind(|(post, ..)| escape(&post.note))
-        .bind(|(_, lease, _)| lease.map(|(worker, _)| escape(&worker.0)))
-        .bind(|(_, lease, _)| interval(lease.map_or(Duration::ZERO, |(_, lease)| lease)))
-        .0
+        .bind(|row| row.sender.0)
+        .bind(|row| row.post.run.0)
+        .bind(|row| ItemKind::of(&row.post.kind).name())
+        .bind(|row| ItemKind::of(&row.post.kind).signal().map(|name| escape(name).into_owned()))
+        .bind(|row| row.post.body.as_slice())
+        .bind(|row| escape(&row.post.by))
+        .bind(|row| escape(&row.post.note))
+        .bind(|row| row.lease.map(|(worker, _)| escape(&worker.0)))
+        .bind(|row| interval(row.lease.map_or(Duration::ZERO, |(_, lease)| lease)))
+        .query
 }
