@@ -77,11 +77,12 @@ const SCHEMA_CLASSES: &[&str] = &["42", "3F"];
 /// Returns whether the store's own statement caused a schema error. A user's trigger or a row-level security policy can
 /// raise the same codes about a single write.
 fn is_schema_error(error: &(dyn DatabaseError + 'static)) -> bool {
-    error.try_downcast_ref::<PgDatabaseError>().is_some_and(|error| {
-        SCHEMA_CLASSES.iter().any(|class| error.code().starts_with(class))
-            && error.r#where().is_none()
-            && error.routine() != Some("ExecWithCheckOptions")
-    })
+    let Some(error) = error.try_downcast_ref::<PgDatabaseError>() else { return false };
+    let has_schema_code = SCHEMA_CLASSES.iter().any(|class| error.code().starts_with(class));
+    // The server adds a context to an error that is raised inside a function, such as a trigger.
+    let is_from_function = error.r#where().is_some();
+    let is_from_row_policy = error.routine() == Some("ExecWithCheckOptions");
+    has_schema_code && !is_from_function && !is_from_row_policy
 }
 
 /// Returns the SQLSTATE, or an empty string.

@@ -26,6 +26,7 @@ const UPDATES: &str = "typed_sagas_news";
 /// The maximum number of runs in one notification, whose payload must be shorter than 8,000 bytes.
 const MAX_RUNS: usize = 200;
 
+/// The notifications that have not been sent yet.
 #[derive(Default)]
 struct Pending {
     due: bool,
@@ -34,6 +35,7 @@ struct Pending {
 }
 
 impl Pending {
+    /// Returns the channel and the payload of each notification.
     fn notifications(self, schema: &str) -> Vec<(&'static str, String)> {
         let named = if self.runs.len() > MAX_RUNS { &[][..] } else { &self.runs };
         let named: Vec<String> = named.iter().map(RunId::to_string).collect();
@@ -61,8 +63,9 @@ fn locked(pending: &Mutex<Pending>) -> MutexGuard<'_, Pending> {
 /// The minimum time between two sends. Notifications that arrive meanwhile are coalesced.
 const SPACING: Duration = Duration::from_millis(2);
 
-/// The initial and the maximum delay between connection attempts. It doubles each time.
-const RECONNECT_DELAY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(30));
+/// The initial delay between connection attempts. It doubles each time, up to [`MAX_RECONNECT_DELAY`].
+const FIRST_RECONNECT_DELAY: Duration = Duration::from_millis(50);
+const MAX_RECONNECT_DELAY: Duration = Duration::from_secs(30);
 
 /// The retry interval while there is no usable primary.
 const NO_PRIMARY_DELAY: Duration = Duration::from_millis(500);
@@ -92,12 +95,13 @@ impl Notifier {
             pending,
             in_flight: Vec::new(),
             local,
-            pause: RECONNECT_DELAY.0,
+            reconnect_delay: FIRST_RECONNECT_DELAY,
         };
-        match servers.is_pool_only {
-            true => tokio::spawn(task.only_send()),
-            false => tokio::spawn(task.run()),
-        };
+        if servers.is_pool_only {
+            tokio::spawn(task.only_send());
+        } else {
+            tokio::spawn(task.run());
+        }
         notifier
     }
 
@@ -148,7 +152,7 @@ struct Task {
     in_flight: Vec<(&'static str, String)>,
     local: Arc<Wakeups>,
     /// The delay before the next connection attempt.
-    pause: Duration,
+    reconnect_delay: Duration,
 }
 
 impl Task {
@@ -179,7 +183,7 @@ impl Task {
 
     /// Listens on this primary, reconnecting as needed, until the store is dropped.
     async fn run_on(&mut self, primary: &Arc<Primary>) -> Result<(), Fault> {
-        self.pause = RECONNECT_DELAY.0;
+        self.reconnect_delay = FIRST_RECONNECT_DELAY;
         while !self.wakeups.is_closed() {
             match self.listen(primary).await {
                 Ok((mut listener, process)) => match self.serve(primary, &mut listener, process).await {
@@ -193,8 +197,8 @@ impl Task {
                     tracing::debug!(%error, "cannot listen for notifications: runs that another process makes due are found only at the next poll");
                 }
             }
-            tokio::time::sleep(self.pause).await;
-            self.pause = (self.pause * 2).min(RECONNECT_DELAY.1);
+            tokio::time::sleep(self.reconnect_delay).await;
+            self.reconnect_delay = (self.reconnect_delay * 2).min(MAX_RECONNECT_DELAY);
         }
         Ok(())
     }
@@ -225,13 +229,15 @@ impl Task {
         Ok((listener, process))
     }
 
+    /// Wakes the local waiters. Ignores the notifications of other schemas, which use the same channels.
     fn receive(&self, notification: &PgNotification) {
         let Some(rest) = notification.payload().strip_prefix(&self.schema) else { return };
         match (notification.channel(), rest.strip_prefix('\n')) {
             (DUE, None) if rest.is_empty() => self.local.notify_due(),
             (UPDATES, Some("")) => self.local.updates.tell_of_all(),
             (UPDATES, Some(runs)) => {
-                self.local.updates.tell(&runs.split(' ').filter_map(|run| run.parse().ok()).collect::<Vec<RunId>>())
+                let runs: Vec<RunId> = runs.split(' ').filter_map(|run| run.parse().ok()).collect();
+                self.local.updates.tell(&runs);
             }
             _ => {}
         }
@@ -266,8 +272,12 @@ impl Task {
             }
             // This process has already seen its own notifications.
             let received = notification.into_iter().chain(std::iter::from_fn(|| listener.next_buffered()));
-            received.filter(|one| one.process_id() != own_process).for_each(|one| self.receive(&one));
-            self.pause = RECONNECT_DELAY.0;
+            for notification in received {
+                if notification.process_id() != own_process {
+                    self.receive(&notification);
+                }
+            }
+            self.reconnect_delay = FIRST_RECONNECT_DELAY;
         }
     }
 }

@@ -119,7 +119,8 @@ impl PgOptions {
     /// its connection.
     #[must_use]
     pub fn pool_only(mut self) -> PgOptions {
-        (self.pool_only, self.existing) = (true, true);
+        self.pool_only = true;
+        self.existing = true;
         self
     }
 
@@ -205,6 +206,7 @@ impl PgOptions {
         self
     }
 
+    /// Validates the source of connections, and chooses the primary if the servers are watched.
     pub(crate) async fn servers(&self) -> Result<Servers, StoreError> {
         let sources = match self.pool.clone() {
             Pool::Shared(pool) => vec![Source::Pool(pool)],
@@ -224,8 +226,9 @@ impl PgOptions {
         }
         let server = |source| Server::new(source, self.before_connect.clone(), self.request_timeout, self.idle_timeout);
         let servers = sources.into_iter().map(server).collect();
-        let mut servers =
-            Servers::open(servers, self.replicated && !self.durable_storage, self.request_timeout).await?;
+        // Durable storage replicates by itself, so the server needs neither a standby nor a timeline.
+        let requires_standby = self.replicated && !self.durable_storage;
+        let mut servers = Servers::open(servers, requires_standby, self.request_timeout).await?;
         servers.is_pool_only = self.pool_only;
         Ok(servers)
     }

@@ -52,6 +52,7 @@ impl Pool {
         }
     }
 
+    /// Takes connections from the pool until one passes the primary's check, or the acquire timeout is over.
     async fn borrow_from(&self, primary: &Arc<Primary>) -> Result<Borrowed, sqlx::Error> {
         let until = Instant::now() + primary.pool.options().get_acquire_timeout();
         let mut pause = Duration::from_millis(1);
@@ -67,10 +68,12 @@ impl Pool {
                     if matches!(error, sqlx::Error::PoolTimedOut) {
                         return Err(error);
                     }
-                    (is_renewed, acquired) = (true, Box::pin(primary.pool.acquire()));
+                    is_renewed = true;
+                    acquired = Box::pin(primary.pool.acquire());
                     continue;
                 }
                 Ok(connection) => (connection?, primary.has_own_pool),
+                // `acquire` is still waiting. Take an idle connection instead, if there is one by now.
                 Err(_) => match primary.pool.try_acquire() {
                     Some(connection) => {
                         self.finish_in_background(acquired);

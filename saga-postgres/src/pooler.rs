@@ -10,23 +10,25 @@ const PROCESS: &str = "SELECT pg_backend_pid()";
 
 /// Returns whether two connections share server sessions. Without a pooler, each connection keeps its server process. A
 /// transaction pooler gives both the same process, or moves one to another process while the first is busy.
-pub(crate) async fn shares_sessions(one: &mut PgConnection, two: &mut PgConnection) -> Result<bool, sqlx::Error> {
-    let own = process(one, PROCESS).await?;
+pub(crate) async fn shares_sessions(first: &mut PgConnection, second: &mut PgConnection) -> Result<bool, sqlx::Error> {
+    let first_process = process(first, PROCESS).await?;
     // Probe without a transaction first, because statement pooling rejects transactions.
-    if process(two, PROCESS).await? == own {
+    if process(second, PROCESS).await? == first_process {
         return Ok(true);
     }
     for _ in 0..PROBES {
-        let other = process(two, "BEGIN; SELECT pg_backend_pid()").await?;
-        let concurrent = process(one, PROCESS).await;
-        two.execute("COMMIT").await?;
-        // Check twice, because a round-robin pooler alternates between two sessions.
-        if other == own
-            || concurrent? != own
-            || process(one, PROCESS).await? != own
-            || process(one, PROCESS).await? != own
-        {
+        // The open transaction keeps one server process busy while the first connection asks for its own.
+        let busy_process = process(second, "BEGIN; SELECT pg_backend_pid()").await?;
+        let first_process_meanwhile = process(first, PROCESS).await;
+        second.execute("COMMIT").await?;
+        if busy_process == first_process || first_process_meanwhile? != first_process {
             return Ok(true);
+        }
+        // Check twice, because a round-robin pooler alternates between two sessions.
+        for _ in 0..2 {
+            if process(first, PROCESS).await? != first_process {
+                return Ok(true);
+            }
         }
     }
     Ok(false)

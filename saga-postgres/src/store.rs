@@ -129,13 +129,13 @@ impl PgOptions {
             ..
         } = self;
         // Creates a connection that caches its query plans. Each connection opens on first use.
-        let planned = || {
+        let with_cached_plans = || {
             let mut dedicated = DedicatedConnection::to(&servers);
             dedicated.use_generic_plans();
             dedicated
         };
         let mut dedicated = DedicatedConnection::to(&servers);
-        let mut claims = planned();
+        let mut claims = with_cached_plans();
         claims.prefer_ordered_indexes();
         // Check the server, and then check or migrate the schema.
         if pool_only {
@@ -144,12 +144,12 @@ impl PgOptions {
             check_own_sessions(&mut dedicated, &mut claims, timeout).await?;
         }
         schema::check_durability(&mut dedicated, durable_storage).await.map_err(Fault::into_store_error)?;
-        let newest = if existing {
+        let schema_ready = if existing {
             schema::check_version(&mut dedicated, &schema).await
         } else {
             schema::migrate(&servers, &mut dedicated, &mut claims, &schema).await
         };
-        newest.map_err(Fault::into_store_error)?;
+        schema_ready.map_err(Fault::into_store_error)?;
         dedicated.use_generic_plans();
         dedicated.count_commits(&schema).await.map_err(Fault::into_store_error)?;
         // The store is usable. The connection that made the checks becomes the writer's.
@@ -158,9 +158,13 @@ impl PgOptions {
         let cursor = ClaimCursor::new(notifier.clone());
         let operators = Arc::new(Mutex::new(DedicatedConnection::counting(&servers, &schema)));
         let writer = Writer::start(dedicated, &statements, &clock, &cursor);
-        // The probes have opened this connection, which a client never uses.
-        claims.take_if_idle(Duration::ZERO).into_iter().for_each(|connection| servers.close_gracefully(connection));
-        let [claims, leases, journals] = [claims, planned(), planned()].map(Mutex::new).map(Arc::new);
+        // The checks above may have opened the connection for claims. Close it, because only a worker needs it.
+        if let Some(connection) = claims.take_if_idle(Duration::ZERO) {
+            servers.close_gracefully(connection);
+        }
+        let claims = Arc::new(Mutex::new(claims));
+        let leases = Arc::new(Mutex::new(with_cached_plans()));
+        let journals = Arc::new(Mutex::new(with_cached_plans()));
         let dedicated = [&claims, &leases, &journals, &operators].map(Arc::clone).to_vec();
         let idle = IdleConnections {
             dedicated,

@@ -66,13 +66,14 @@ pub(super) async fn handshake(
     let config = config.map_err(io::Error::other)?.dangerous().with_custom_certificate_verifier(verifier.clone());
     // sqlx reports a key that cannot be read.
     let identity = tls.identity().ok().flatten();
-    let config =
-        match identity.and_then(|(chain, key)| Some((parse(&chain), PrivateKeyDer::from_pem_slice(&key).ok()?))) {
-            Some((chain, key)) => config.with_client_auth_cert(chain, key).map_err(io::Error::other)?,
-            None => config.with_no_client_auth(),
-        };
+    let identity = identity.and_then(|(chain, key)| Some((parse(&chain), PrivateKeyDer::from_pem_slice(&key).ok()?)));
+    let config = match identity {
+        Some((chain, key)) => config.with_client_auth_cert(chain, key).map_err(io::Error::other)?,
+        None => config.with_no_client_auth(),
+    };
     let host = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-    match (TlsConnector::from(Arc::new(config)).connect(host, socket).await, verifier.trust.get().cloned()) {
+    let connected = TlsConnector::from(Arc::new(config)).connect(host, socket).await;
+    match (connected, verifier.trust.get().cloned()) {
         (Ok(stream), Some(trust)) => Ok((trust, Ok(stream))),
         // A server that requires a client certificate sends an alert. By then, rustls has verified both the server's
         // certificate and its signature. Only sqlx's own verification makes it safe to go on.

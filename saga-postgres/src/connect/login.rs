@@ -31,12 +31,16 @@ impl RequiredAuth {
         let Some(list) = parameters.get("require_auth") else { return Ok(None) };
         let source = parameters.source("require_auth").to_owned();
         let is_negated = list.starts_with('!');
-        let names = list.split(',').map(|name| if is_negated { name.strip_prefix('!') } else { Some(name) });
-        let names: Option<Vec<&str>> = names.map(|name| name.filter(|name| METHODS.contains(name))).collect();
+        let known_method = |entry: &str| {
+            let name = if is_negated { entry.strip_prefix('!')? } else { entry };
+            METHODS.into_iter().find(|method| *method == name)
+        };
+        let names: Option<Vec<&str>> = list.split(',').map(known_method).collect();
         let Some(names) = names else {
             let methods = METHODS.join("`, `");
             return Err(format!("`{source}` must list some of `{methods}`, either all with `!` or all without"));
         };
+        // `password,md5` allows only those two methods, and `!password,!md5` allows all others.
         let allowed = METHODS.into_iter().filter(|method| names.contains(method) != is_negated).collect();
         Ok(Some(RequiredAuth { source, allowed }))
     }
@@ -94,7 +98,9 @@ async fn exchange(stream: &mut impl Stream, body: &[u8]) -> io::Result<Challenge
     let unexpected = || io::Error::other("expected an authentication message of PostgreSQL");
     let tag = stream.read_u8().await?;
     let length = stream.read_u32().await? as usize;
-    let mut body = vec![0; length.checked_sub(4).filter(|length| *length <= MAX_MESSAGE).ok_or_else(unexpected)?];
+    // The length includes its own four bytes.
+    let body_length = length.checked_sub(4).filter(|length| *length <= MAX_MESSAGE).ok_or_else(unexpected)?;
+    let mut body = vec![0; body_length];
     stream.read_exact(&mut body).await?;
     match (tag, body.split_first_chunk()) {
         (b'R', Some((code, data))) => Ok(Challenge { code: u32::from_be_bytes(*code), data: data.to_vec() }),

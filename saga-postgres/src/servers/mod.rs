@@ -39,7 +39,7 @@ impl Servers {
         replicated: bool,
         timeout: Duration,
     ) -> Result<Servers, StoreError> {
-        if let ([server], false) = (&servers[..], replicated) {
+        if !replicated && let [server] = &servers[..] {
             let (_, current) = watch::channel(Ok(Arc::new(Primary::new(server, None, timeout))));
             return Ok(Servers { current, watcher: None, timeout, is_pool_only: false });
         }
@@ -75,7 +75,8 @@ impl Servers {
 
     /// Returns warnings about the servers, or `None` if they are not watched.
     pub(crate) async fn warnings(&self) -> Result<Option<Vec<String>>, Fault> {
-        let Some((watcher, choice)) = self.watcher.as_ref().zip(self.primary().await?.choice) else { return Ok(None) };
+        let choice = self.primary().await?.choice;
+        let (Some(watcher), Some(choice)) = (&self.watcher, choice) else { return Ok(None) };
         Ok(Some(warnings::for_servers(&watcher.answers(), choice.index)))
     }
 }

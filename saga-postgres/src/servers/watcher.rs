@@ -75,7 +75,7 @@ impl Watcher {
     async fn watch(&self, index: usize, mut connection: Option<PgConnection>) {
         let is_single = self.servers.len() == 1;
         loop {
-            if let Some(connection) = connection.take_if(|_| is_single) {
+            if is_single && let Some(connection) = connection.take() {
                 // Close gracefully, or the server would log each disconnect. A failure does not matter.
                 drop(with_timeout(self.timeout, connection.close()).await);
             }
@@ -85,6 +85,7 @@ impl Watcher {
         }
     }
 
+    /// Records a server's report, and chooses the primary again. If the choice changes, abandons the former primary.
     fn record(&self, index: usize, report: Result<Report, String>) {
         let mut chooser = self.chooser();
         chooser.answers[index].report = report;
@@ -106,7 +107,9 @@ impl Watcher {
         };
         // Publish the new state first, because interrupted requests immediately look up the primary.
         drop(self.current.send_replace(next));
-        before.inspect(|before| before.abandon());
+        if let Some(before) = before {
+            before.abandon();
+        }
     }
 }
 
@@ -120,12 +123,15 @@ async fn first_round(servers: &[Arc<Server>], chooser: &mut Chooser, timeout: Du
         });
     }
     let mut connections: Vec<Option<PgConnection>> = servers.iter().map(|_| None).collect();
-    let mut until = Instant::now() + servers.iter().map(|server| server.timeout).fold(timeout, Duration::max) + GRACE;
+    let longest_timeout = servers.iter().map(|server| server.timeout).fold(timeout, Duration::max);
+    let mut until = Instant::now() + longest_timeout + GRACE;
     while let Ok(Some(Ok((index, report, connection)))) = tokio::time::timeout_at(until, probing.join_next()).await {
-        if report.as_ref().is_ok_and(|report| report.timeline.is_some()) {
+        let is_primary = report.as_ref().is_ok_and(|report| report.timeline.is_some());
+        if is_primary {
             until = until.min(Instant::now() + GRACE);
         }
-        (chooser.answers[index].report, connections[index]) = (report, connection);
+        chooser.answers[index].report = report;
+        connections[index] = connection;
     }
     connections
 }
@@ -136,9 +142,9 @@ async fn probe(server: &Server, cached: &mut Option<PgConnection>, timeout: Dura
         let mut connection = match cached.take() {
             Some(connection) => connection,
             None => {
-                server
-                    .connect(&Session::new(timeout).named("typed-sagas watch"), &server.options(Duration::ZERO).await?)
-                    .await?
+                let session = Session::new(timeout).named("typed-sagas watch");
+                let options = server.options(Duration::ZERO).await?;
+                server.connect(&session, &options).await?
             }
         };
         let report = with_timeout(timeout, Report::read(&mut connection)).await.map_err(explain_missing_timeline)?;
