@@ -1,4 +1,7 @@
 //! The PostgreSQL backend: routes each request to the writer, to a dedicated connection, or to the pool.
+//!
+//! The writer commits the writes of runs in groups. A *dedicated connection* serves one kind of request, such as lease
+//! renewals, so that the request never waits for the pool. A *register* is a named value in the store.
 
 use crate::batches::Batches;
 use crate::claim::Claimer;
@@ -60,6 +63,7 @@ impl PgBackend {
         Arc::clone(&self.statements)
     }
 
+    /// Returns the time of the injected clock, or `None` if the store uses the server's clock.
     pub(crate) fn reading(&self) -> Option<Timestamp> {
         self.clock.as_deref().map(Clock::reading)
     }
@@ -103,7 +107,9 @@ impl PgBackend {
                 let mut connection = journals.lock().await;
                 // An idle worker still reads registers periodically. If `journals` is closed, use the connection for
                 // claims when that is open and free, instead of opening another.
-                if let Some(claims) = claims.try_lock().ok().filter(|claims| claims.is_open() && !connection.is_open())
+                if let Ok(claims) = claims.try_lock()
+                    && claims.is_open()
+                    && !connection.is_open()
                 {
                     connection = claims;
                 }
@@ -125,7 +131,9 @@ impl PgBackend {
                     let statements = Arc::clone(&statements);
                     let round = Arc::new(round);
                     let work = work!(connection, [statements, round] registers::swap(connection, &statements, &round));
-                    pool.perform(work).await?.into_iter().for_each(|index| swapped[index] = true);
+                    for index in pool.perform(work).await? {
+                        swapped[index] = true;
+                    }
                 }
                 Ok(swapped)
             }
@@ -133,6 +141,7 @@ impl PgBackend {
         self.register_swaps.submit(swap, 4, swap_all).await
     }
 
+    /// Returns those of `runs` that have ended or do not exist. Concurrent calls share one query.
     async fn ended(&self, runs: Vec<RunId>) -> Result<Vec<RunId>, StoreError> {
         let journals = Arc::clone(&self.journals);
         let statements = self.statements();
@@ -163,6 +172,7 @@ impl PgBackend {
         Ok(reply.with([found, more.await?].concat()))
     }
 
+    /// Reports the missing tables and privileges that keep runs from advancing.
     async fn trouble(&self, reply: Responder<String>) -> Result<Rows, StoreError> {
         let statements = self.statements();
         let schema_broken = self.writer.schema_broken.load(Ordering::Acquire);
@@ -221,8 +231,9 @@ impl Backend for PgBackend {
     }
 
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
-        // Choose the connection. A mutation of one statement needs no transaction.
-        let (dedicated, is_one_statement) = match mutation {
+        // A mutation of one statement needs no transaction.
+        let is_one_statement = matches!(mutation, Mutation::SetClaimFigures(..));
+        let dedicated = match mutation {
             Mutation::SwapRegister { name, expected, value } => {
                 return Box::pin(self.swap_register((name, expected, value)));
             }
@@ -231,14 +242,14 @@ impl Backend for PgBackend {
                                open its store without `pool_only`";
                 return Box::pin(std::future::ready(Err(StoreError::Unsafe(message.to_owned()))));
             }
-            Mutation::SetClaimFigures(..) => (&self.claims, true),
-            Mutation::EnrollWorker { .. } => (&self.leases, false),
+            Mutation::SetClaimFigures(..) => &self.claims,
+            Mutation::EnrollWorker { .. } => &self.leases,
             Mutation::ReleaseWorker(_) => {
                 self.idle.has_leases.store(false, Ordering::Relaxed);
                 self.idle.has_worker.store(false, Ordering::Relaxed);
-                (&self.leases, false)
+                &self.leases
             }
-            _ => (&self.operators, false),
+            _ => &self.operators,
         };
         let statements = self.statements();
         let clock = self.reading();
@@ -265,7 +276,10 @@ impl Backend for PgBackend {
                     self.cursor.mark_due(due);
                     Ok(Ok(output))
                 }
-                Err(fault) => fault.refusal().map(Err).ok_or_else(|| fault.into_store_error()),
+                Err(fault) => match fault.refusal() {
+                    Some(refused) => Ok(Err(refused)),
+                    None => Err(fault.into_store_error()),
+                },
             }
         })
     }
@@ -297,7 +311,9 @@ impl Backend for PgBackend {
             });
             let claimed = if has_limits { dedicated.transact(work).await } else { dedicated.perform(work).await };
             let claimed = claimed.map_err(Fault::into_store_error)?;
-            self.notifier.iter().for_each(|notifier| notifier.claimed(&claimed));
+            if let Some(notifier) = &self.notifier {
+                notifier.claimed(&claimed);
+            }
             Ok(claimed)
         })
     }
@@ -332,7 +348,9 @@ impl Backend for PgBackend {
     }
 
     fn publish(&self, runs: &[RunId]) {
-        self.notifier.iter().for_each(|notifier| notifier.notify_updated(runs));
+        if let Some(notifier) = &self.notifier {
+            notifier.notify_updated(runs);
+        }
     }
 
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {

@@ -48,6 +48,7 @@ impl<Q: Send + 'static, A: Send + 'static> Batches<Q, A> {
     }
 }
 
+/// Runs one batch after another until no request is waiting. Skips the requests whose callers have stopped waiting.
 async fn run_all<Q, A, F>(first: Committer<Job<Q, A>>, run: impl Fn(Vec<Q>) -> F)
 where
     F: Future<Output = Result<Vec<A>, StoreError>>,
@@ -59,8 +60,16 @@ where
         let answers = if requests.is_empty() { Ok(Vec::new()) } else { run(requests).await };
         // A caller may have stopped waiting.
         match answers {
-            Ok(answers) => senders.into_iter().zip(answers).for_each(|(sender, answer)| drop(sender.send(Ok(answer)))),
-            Err(error) => senders.into_iter().for_each(|sender| drop(sender.send(Err(error.clone())))),
+            Ok(answers) => {
+                for (sender, answer) in senders.into_iter().zip(answers) {
+                    drop(sender.send(Ok(answer)));
+                }
+            }
+            Err(error) => {
+                for sender in senders {
+                    drop(sender.send(Err(error.clone())));
+                }
+            }
         }
         next = committer.again();
     }

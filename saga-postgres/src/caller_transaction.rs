@@ -43,7 +43,9 @@ impl JoinsTransactions for PgStore {
             // After a failed statement, `COMMIT` silently rolls back. Run a query first, which fails in that case.
             sqlx::raw_sql("SELECT").execute(&mut *transaction).await?;
             transaction.commit().await?;
-            notifier.inspect(|notifier| notifier.notify_due());
+            if let Some(notifier) = notifier {
+                notifier.notify_due();
+            }
             Ok(then())
         })
     }

@@ -125,6 +125,15 @@ static CLAIM_SHARES: LazyLock<String> = LazyLock::new(|| {
 /// The index of the column with the number of a run's range. The time of the claim follows it.
 const RANGE_COLUMN: usize = RunRow::WIDTH + 4;
 
+/// The due runs of one definition, as one row of [`RANGES`].
+struct Range<'a> {
+    definition: &'a DefinitionRow,
+    /// The position to start at, or `None` for the start of the queue.
+    from: Option<Position>,
+    /// The maximum number of runs.
+    limit: u32,
+}
+
 /// The statements of one claim. With tenant limits, they must run in a transaction.
 pub(crate) struct Claimer<'a> {
     pub(crate) connection: &'a mut PgConnection,
@@ -140,6 +149,8 @@ impl Claimer<'_> {
     pub(crate) async fn run(mut self, backlog: &Backlog) -> Result<Vec<Claimed>, Fault> {
         let claim = self.claim;
         let now = self.clock.unwrap_or(self.lease_time);
+        // Try the single statement first. It takes all due runs or none, so it cannot apply limits or choose among
+        // runs.
         if claim.limits.is_none()
             && !backlog.has_any(&claim.definitions)
             && let Some(claimed) = self.claim_all().await?
@@ -149,34 +160,38 @@ impl Claimer<'_> {
         backlog.claim(&mut self, claim, now).await
     }
 
-    /// Binds the parameters of [`RANGES`] and [`DUE`]. A range is a definition, a first position and a number of runs.
-    fn bind_ranges(&self, text: &'static str, ranges: &[(&DefinitionRow, Option<Position>, u32)]) -> Statement {
-        let first = column(ranges, |(_, first, _)| first.unwrap_or((Timestamp(0), RunId(Uuid::nil()))));
+    /// Binds the parameters of [`RANGES`] and [`DUE`].
+    fn bind_ranges(&self, text: &'static str, ranges: &[Range<'_>]) -> Statement {
+        let first = column(ranges, |range| range.from.unwrap_or((Timestamp(0), RunId(Uuid::nil()))));
         self.statements
             .query(text)
             .bind(self.clock.map(Timestamptz))
             .bind(escape(&self.claim.worker.0))
             .bind(Timestamptz(self.lease_time))
-            .bind(column(ranges, |(definition, ..)| escape(&definition.saga)))
-            .bind(column(ranges, |(definition, ..)| i64::from(definition.version)))
-            .bind(column(ranges, |(definition, ..)| definition.fingerprint.to_string()))
+            .bind(column(ranges, |range| escape(&range.definition.saga)))
+            .bind(column(ranges, |range| i64::from(range.definition.version)))
+            .bind(column(ranges, |range| range.definition.fingerprint.to_string()))
             .bind(column(&first, |(due, _)| Timestamptz(*due)))
             .bind(column(&first, |(_, run)| run.0))
-            .bind(column(ranges, |(.., limit)| i64::from(*limit)))
+            .bind(column(ranges, |range| i64::from(range.limit)))
     }
 
     /// Returns `None`, and leases nothing, if more runs are due than the claim can take.
     async fn claim_all(&mut self) -> Result<Option<Vec<Claimed>>, Fault> {
         let Claim { definitions, limit, lease, .. } = self.claim;
         // Ask for one run more than the limit, to learn whether all due runs fit.
-        let ranges = column(definitions, |row| (row, self.cursor.position(row, self.clock), limit.saturating_add(1)));
+        let ranges = column(definitions, |definition| Range {
+            definition,
+            from: self.cursor.position(definition, self.clock),
+            limit: limit.saturating_add(1),
+        });
         let statement = self.bind_ranges(&CLAIM_ALL, &ranges).bind(interval(*lease)).bind(i64::from(*limit));
         let found = statement.fetch_all(&mut *self.connection).await?;
         // The trailing columns describe the whole claim. They are present even if no run was claimed.
         // `left` is the first due run that was not taken, and `fits` says whether the claim had room for all.
         let (at, left, started, ended, fits): (_, _, _, Timestamp, bool) =
             decode(found.first().ok_or(sqlx::Error::RowNotFound)?, RANGE_COLUMN + 1)?;
-        for (definition, from, _) in ranges {
+        for Range { definition, from, .. } in ranges {
             self.cursor.record(definition, from, Scanned { at, left, took: ended.since(started) });
         }
         let mut claimed = Vec::new();
@@ -191,7 +206,10 @@ impl Claimer<'_> {
     async fn decode_or_quarantine(&mut self, run: RunId, row: &PgRow, at: Timestamp) -> Result<Option<Claimed>, Fault> {
         match decode_claimed(row, self.claim, at) {
             Ok(claimed) => Ok(Some(claimed)),
-            Err(cause) => quarantine(self.connection, self.statements, (run, row), &cause, at).await.map(|()| None),
+            Err(cause) => {
+                quarantine(self.connection, self.statements, run, row, &cause, at).await?;
+                Ok(None)
+            }
         }
     }
 }
@@ -202,11 +220,14 @@ impl Queues for Claimer<'_> {
 
     async fn scan(&mut self, scans: &[Scan]) -> Result<Vec<Vec<DueRun>>, Fault> {
         let floor = |definition| self.cursor.position(definition, self.clock);
-        let ranges =
-            column(scans, |scan| (&scan.definition, scan.from.or_else(|| floor(&scan.definition)), scan.limit));
+        let ranges = column(scans, |scan| Range {
+            definition: &scan.definition,
+            from: scan.from.or_else(|| floor(&scan.definition)),
+            limit: scan.limit,
+        });
         let rows = self.bind_ranges(&SCAN, &ranges).fetch_all(&mut *self.connection).await?;
         let mut found = Vec::new();
-        for ((scan, (definition, from, _)), row) in scans.iter().zip(ranges).zip(&rows) {
+        for ((scan, Range { definition, from, .. }), row) in scans.iter().zip(ranges).zip(&rows) {
             let runs = decode_due(row)?;
             // Only a scan from the start of the queue finds the oldest due run, so only it may move the cursor.
             if scan.from.is_none() {
@@ -226,8 +247,13 @@ impl Queues for Claimer<'_> {
     }
 
     async fn lease(&mut self, shares: &[Share]) -> Result<Vec<Vec<Taken>>, Fault> {
+        let ranges = column(shares, |share| Range {
+            definition: &share.definition,
+            from: Some(share.first),
+            limit: share.limit,
+        });
         let statement = self
-            .bind_ranges(&CLAIM_SHARES, &column(shares, |share| (&share.definition, Some(share.first), share.limit)))
+            .bind_ranges(&CLAIM_SHARES, &ranges)
             .bind(interval(self.claim.lease))
             .bind(column(shares, |share| share.tenant.as_str()))
             .bind(column(shares, |share| share.stage.name()))
@@ -242,7 +268,9 @@ impl Queues for Claimer<'_> {
             let claimed = self.decode_or_quarantine(run, row, at).await?;
             taken.get_mut(range_number - 1).ok_or(sqlx::Error::RowNotFound)?.push(((due, run), claimed));
         }
-        taken.iter_mut().for_each(|runs| runs.sort_by_key(|(position, _)| *position));
+        for runs in &mut taken {
+            runs.sort_by_key(|(position, _)| *position);
+        }
         Ok(taken)
     }
 }
@@ -255,13 +283,21 @@ fn decode_due(row: &PgRow) -> Result<Vec<DueRun>, sqlx::Error> {
     let stages: Vec<String> = row.try_get(3)?;
     let priorities: Vec<String> = row.try_get(4)?;
     let positions = dues.into_iter().zip(runs).map(|(due, run)| (due.0, RunId(run)));
-    let run = |((position, tenant), (stage, priority)): (_, (String, String))| {
-        Some(DueRun::new(position, tenant, Stage::named(&stage)?, Priority::named(&priority)?))
-    };
-    Ok(positions.zip(tenants).zip(stages.into_iter().zip(priorities)).filter_map(run).collect())
+    let mut due_runs = Vec::new();
+    for ((position, tenant), (stage, priority)) in positions.zip(tenants).zip(stages.into_iter().zip(priorities)) {
+        if let Some(stage) = Stage::named(&stage)
+            && let Some(priority) = Priority::named(&priority)
+        {
+            due_runs.push(DueRun::new(position, tenant, stage, priority));
+        }
+    }
+    Ok(due_runs)
 }
 
-/// The statement has already written the lease, which saves a round trip. Debug builds check it against the shared rule.
+/// Decodes a row of [`LEASE`].
+///
+/// The statement has already written the lease, which saves a round trip. [`Claim::grant`] expects the run as it was
+/// before, so this puts the former values back. Debug builds check that the rule computes what the SQL has written.
 fn decode_claimed(found: &PgRow, claim: &Claim, at: Timestamp) -> Result<Claimed, sqlx::Error> {
     let (row, due, worker, fence, claims): (RunRow, _, _, _, _) = decode(found, 0)?;
     let written = (row.fence, row.claims, row.due);
@@ -286,7 +322,7 @@ pub(crate) async fn quarantine_undecodable(
     for row in &select.fetch_all(&mut *connection).await? {
         if let Err(cause) = decode::<LoadedRun>(row, 1) {
             let (now, run) = decode(row, 0)?;
-            quarantine(connection, statements, (run, row), &cause, now).await?;
+            quarantine(connection, statements, run, row, &cause, now).await?;
         }
     }
     Ok(())
@@ -297,7 +333,8 @@ pub(crate) async fn quarantine_undecodable(
 async fn quarantine(
     connection: &mut PgConnection,
     statements: &Statements,
-    (run, row): (RunId, &PgRow),
+    run: RunId,
+    row: &PgRow,
     cause: &sqlx::Error,
     now: Timestamp,
 ) -> Result<(), Fault> {

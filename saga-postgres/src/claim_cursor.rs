@@ -2,6 +2,9 @@
 //!
 //! PostgreSQL keeps the index entries of updated rows until it vacuums them, and an old snapshot prevents that. Without
 //! a cursor, each claim would scan the dead entries of every run claimed since that snapshot.
+//!
+//! A *position* is a due time and a run ID. A definition's *floor* is the position before which none of its runs is
+//! expected to be due. A *full scan* ignores the floor.
 
 use crate::listen_notify::Notifier;
 use saga_model::run::{RunId, Timestamp};
@@ -61,9 +64,10 @@ impl ClaimCursor {
     /// Returns the position to start at, or `None` for a full scan. `now` is the reading of an injected clock, which
     /// may have been set back.
     pub(crate) fn position(&self, definition: &DefinitionRow, now: Option<Timestamp>) -> Option<Position> {
-        let floor = self.floors().get(definition).copied();
-        let is_valid = |floor: &Floor| Instant::now() < floor.until && now.is_none_or(|now| now >= floor.at);
-        floor.filter(is_valid).map(|floor| floor.position)
+        let floor = self.floors().get(definition).copied()?;
+        let is_full_scan_due = Instant::now() >= floor.until;
+        let is_clock_set_back = now.is_some_and(|now| now < floor.at);
+        if is_full_scan_due || is_clock_set_back { None } else { Some(floor.position) }
     }
 
     /// Records the result of a scan that started at `from`.
@@ -84,11 +88,14 @@ impl ClaimCursor {
         floors.insert(definition.clone(), Floor { position, at: scan.at, until });
     }
 
-    /// Records that unleased runs are due since `due`, and notifies other workers. Does nothing for `None`.
+    /// Records that unleased runs are due since `due`, and notifies other workers. Discards each floor that could hide
+    /// these runs from the next claim. Does nothing for `None`.
     pub(crate) fn mark_due(&self, due: Option<Timestamp>) {
         let Some(due) = due else { return };
         self.floors().retain(|_, floor| floor.position.0 < due);
-        self.notifier.iter().for_each(Notifier::notify_due);
+        if let Some(notifier) = &self.notifier {
+            notifier.notify_due();
+        }
     }
 }
 

@@ -65,7 +65,11 @@ impl Transaction for Tx<'_> {
     }
 
     async fn store(&mut self, changes: Changes) -> Result<(), Fault> {
-        self.due = self.now.and_then(|now| changes.earliest_due(now)).into_iter().chain(self.due).min();
+        if let Some(now) = self.now
+            && let Some(due) = changes.earliest_due(now)
+        {
+            self.due = Some(self.due.map_or(due, |earlier| earlier.min(due)));
+        }
         write_back(self.connection, self.statements, changes).await
     }
 

@@ -19,6 +19,8 @@ use sqlx::{PgConnection, Row};
 use std::time::Duration;
 use uuid::Uuid;
 
+/// Selects inbox items. For the runs `$1`: the unconsumed items, and the request to cancel. For the pairs of a run `$2`
+/// and a deduplication ID `$3`: the item with that ID, in the run itself or in an earlier turn of its endless saga.
 const ITEMS: &str = "
     SELECT run, number, at, kind, name, once, taken FROM {schema}.saga_inbox WHERE run = ANY($1) AND taken IS NULL
     UNION
@@ -47,6 +49,7 @@ pub(crate) async fn runs(
     );
     let mut found = Vec::new();
     let mut now = Timestamp(0);
+    // If no run exists, the `LEFT JOIN` still returns one row, which has only the time.
     for row in &select.bind(ids(runs)).bind(clock.map(Timestamptz)).fetch_all(connection).await? {
         let run: Option<RunId>;
         (now, run) = decode(row, 0)?;
@@ -60,7 +63,10 @@ pub(crate) async fn runs(
 const POSTPONE_NOTICE: &str =
     "UPDATE {schema}.saga_reviews SET notify_at = $3, notify_tries = $4 WHERE run = $1 AND review = $2";
 
-/// Performs [`Load::DueNotices`]. A review number can be out of range if a user has dropped the column's constraint.
+/// Performs [`Load::DueNotices`].
+///
+/// The notice of a review that cannot be decoded is postponed, so that it does not stay at the front of the queue. Its
+/// number is read as an `i64`, because it can be out of range if a user has dropped the column's constraint.
 pub(crate) async fn due_notices(
     connection: &mut PgConnection,
     statements: &Statements,
@@ -100,7 +106,10 @@ pub(crate) fn select(statements: &Statements, load: &Load) -> Result<Select, Fau
                 "SELECT {RUN} FROM unnest($1::text[], $2::text[]) k (tenant, key)
                  JOIN {{schema}}.saga_runs r ON r.tenant = k.tenant AND r.key = k.key"
             );
-            strict(reply, select.bind(column(keys, |key| escape(&key.0))).bind(column(keys, |key| escape(&key.1))))
+            strict(
+                reply,
+                select.bind(column(keys, |(tenant, _)| escape(tenant))).bind(column(keys, |(_, key)| escape(key))),
+            )
         }
         TypedLoad::Items { pending, ids: wanted, reply } => {
             let select = statements.query(ITEMS).bind(ids(pending));

@@ -1,4 +1,6 @@
 //! The SQL for each [`Mutation`].
+//!
+//! A mutation is a write that appends to no journal, such as the enrollment of a worker.
 
 use crate::claim::quarantine_undecodable;
 use crate::escape::escape;
@@ -34,6 +36,7 @@ const PUT_DESCRIPTION: &str = "
     INSERT INTO {schema}.saga_definitions (saga, version, fingerprint, machine) VALUES ($1, $2, $3, $4)
     ON CONFLICT (saga, version, fingerprint) DO UPDATE SET machine = excluded.machine";
 
+/// Applies a mutation. Returns `false` if a swap did not find its expected value, or a batch to stop does not exist.
 pub(crate) async fn apply(
     connection: &mut PgConnection,
     statements: &Statements,
@@ -42,14 +45,15 @@ pub(crate) async fn apply(
 ) -> Result<bool, Fault> {
     let sequence = match mutation {
         Mutation::EnrollWorker { worker, definitions, lease, retention } => {
-            workers::enroll(statements, worker, definitions, (*lease, *retention), clock)
+            workers::enroll(statements, worker, definitions, *lease, *retention, clock)
         }
         Mutation::ReleaseWorker(worker) => workers::leave(statements, worker, clock),
         Mutation::PutDescriptions(rows) => column(rows, |(definition, text)| {
             bind_definition(statements.query(PUT_DESCRIPTION), definition).bind(escape(text))
         }),
         Mutation::QuarantineUndecodable(runs) => {
-            return quarantine_undecodable(connection, statements, runs, clock).await.map(|()| true);
+            quarantine_undecodable(connection, statements, runs, clock).await?;
+            return Ok(true);
         }
         mutation => vec![statement(statements, mutation)?],
     };
@@ -82,21 +86,35 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Statement, 
                 (Some(_), Some(_)) => "UPDATE {schema}.saga_registers SET value = $3 WHERE name = $1 AND value = $2",
                 (Some(_), None) => "DELETE FROM {schema}.saga_registers WHERE name = $1 AND value = $2",
             });
-            [name].into_iter().chain(expected).chain(value).fold(swap, |swap, text| swap.bind(escape(text)))
+            // Each statement has parameters only for the values that are present.
+            let mut swap = swap.bind(escape(name));
+            if let Some(expected) = expected {
+                swap = swap.bind(escape(expected));
+            }
+            if let Some(value) = value {
+                swap = swap.bind(escape(value));
+            }
+            swap
         }
         Mutation::ChangeRegisters { add, delete } => {
             let change = sql("
                 WITH added AS (INSERT INTO {schema}.saga_registers SELECT unnest($1::text[]), unnest($2::text[]))
                 DELETE FROM {schema}.saga_registers r USING (SELECT unnest($3::text[]) AS name, unnest($4::text[]) AS value) d
                 WHERE r.name = ANY(ARRAY[d.name]) AND r.value = d.value");
-            [add, delete].into_iter().fold(change, |change, registers| {
-                change.bind(column(registers, |(name, _)| escape(name))).bind(column(registers, |(_, value)| escape(value)))
-            })
+            change
+                .bind(column(add, |(name, _)| escape(name)))
+                .bind(column(add, |(_, value)| escape(value)))
+                .bind(column(delete, |(name, _)| escape(name)))
+                .bind(column(delete, |(_, value)| escape(value)))
         }
         Mutation::RetireKeys(handovers) => {
             let update = sql("UPDATE {schema}.saga_runs SET key = ($2::text[])[array_position($1, run)] WHERE run = ANY($1::uuid[])");
-            update.bind(column(handovers, |handover| handover.ended.0)).bind(column(handovers, |handover| escape(&handover.retired_key)))
+            update
+                .bind(column(handovers, |handover| handover.ended.0))
+                .bind(column(handovers, |handover| escape(&handover.retired_key)))
         }
+        // An endless saga starts its next turn. Unconsumed signals move to the new run. A consumed one with a
+        // deduplication ID stays, and gets the tenant and the key in `turn_of`, by which later turns find it.
         Mutation::HandOverInboxes(handovers) => sql("
             UPDATE {schema}.saga_inbox i
             SET run = CASE WHEN i.taken IS NULL THEN ($2::uuid[])[array_position($1, i.run)] ELSE i.run END,
@@ -127,8 +145,11 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Statement, 
                 INSERT INTO {schema}.saga_arranged VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
                 ON CONFLICT (run, review) DO UPDATE SET opened = $3, assignee = $4, proposed_by = $5, proposed_at = $6,
                     proposed_action = $7, proposed_note = $8, proposed = $9");
-            let insert = insert.bind(run.0).bind(i64::from(*review)).bind(Timestamptz(*opened)).bind(assignee.as_deref().map(escape));
             insert
+                .bind(run.0)
+                .bind(i64::from(*review))
+                .bind(Timestamptz(*opened))
+                .bind(assignee.as_deref().map(escape))
                 .bind(proposal.map(|proposal| escape(&proposal.by)))
                 .bind(proposal.map(|proposal| Timestamptz(proposal.at)))
                 .bind(proposal.map(|proposal| proposal.action.name()))
@@ -143,16 +164,28 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Statement, 
                 WITH moved AS (UPDATE {schema}.saga_audit_end SET number = $1, hash = $9)
                 INSERT INTO {schema}.saga_audit (number, at, actor, action, run, batch, refused, text, hash)
                 VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)");
-            let insert = insert.bind(bigint(recorded.number)).bind(Timestamptz(recorded.at));
-            let insert = insert.bind(escape(&record.actor.id)).bind(escape(&record.action)).bind(record.run.map(|run| run.0));
             // The text is stored exactly as it was hashed. JSON has already escaped any NUL.
-            insert.bind(record.batch).bind(is_refused).bind(text).bind(hash)
+            insert
+                .bind(bigint(recorded.number))
+                .bind(Timestamptz(recorded.at))
+                .bind(escape(&record.actor.id))
+                .bind(escape(&record.action))
+                .bind(record.run.map(|run| run.0))
+                .bind(record.batch)
+                .bind(is_refused)
+                .bind(text)
+                .bind(hash)
         }
         Mutation::AddPause(PausedRow { saga, version, by, at, why }) => {
             let insert = sql("
                 INSERT INTO {schema}.saga_paused (saga, version, paused_by, at, why) VALUES ($1, $2, $3, $4, $5)
                 ON CONFLICT (saga, version) DO NOTHING");
-            insert.bind(escape(saga)).bind(i64::from(*version)).bind(escape(by)).bind(Timestamptz(*at)).bind(escape(why))
+            insert
+                .bind(escape(saga))
+                .bind(i64::from(*version))
+                .bind(escape(by))
+                .bind(Timestamptz(*at))
+                .bind(escape(why))
         }
         Mutation::DeletePause { saga, version } => {
             sql("DELETE FROM {schema}.saga_paused WHERE saga = $1 AND version = $2").bind(escape(saga)).bind(i64::from(*version))
@@ -160,7 +193,13 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Statement, 
         Mutation::AddBatch(BatchRow { frozen, by, at, why, .. }) => {
             let insert = sql("INSERT INTO {schema}.saga_batches (batch, at, frozen_by, why, what, items) VALUES ($1, $2, $3, $4, $5, $6)");
             let items = serde_json::json!(frozen.items).to_string();
-            insert.bind(frozen.batch).bind(Timestamptz(*at)).bind(escape(by)).bind(escape(why)).bind(escape(&frozen.what)).bind(items)
+            insert
+                .bind(frozen.batch)
+                .bind(Timestamptz(*at))
+                .bind(escape(by))
+                .bind(escape(why))
+                .bind(escape(&frozen.what))
+                .bind(items)
         }
         Mutation::StopBatch { batch, by, at } => {
             let update = sql("

@@ -1,4 +1,7 @@
 //! The SQL for each [`Query`].
+//!
+//! `strict` fails if a row cannot be decoded. `lenient` logs and skips such a row, so that one damaged row does not
+//! hide the others. `column` turns a list into an array parameter.
 
 use crate::decode::{all, decodable};
 use crate::escape::escape;
@@ -52,6 +55,8 @@ static BOUNDED_COUNT: LazyLock<Filtered> = LazyLock::new(|| {
     })
 });
 
+/// Selects up to `$3` *orphans*: runs that have been due for the grace period `$2`, and whose definition no worker has
+/// had during that period.
 const ORPHANS: &str = "
     WITH RECURSIVE clock AS MATERIALIZED (SELECT coalesce($1::timestamptz, clock_timestamp()) - $2 AS before),
     -- A skip scan: one index lookup for each definition, however many runs it has.
@@ -73,6 +78,7 @@ const ORPHANS: &str = "
         WHERE k.saga = d.saga AND k.version = d.version AND k.fingerprint = d.fingerprint AND w.until > clock.before)
     ORDER BY c.due, c.run LIMIT $3";
 
+/// Selects the schedules that are due by `$2`, and those that wait for a run which has ended or no longer exists.
 const DUE_SCHEDULES: &str = "
     SELECT * FROM (
         SELECT * FROM {schema}.saga_schedules WHERE due <= $2
@@ -98,6 +104,8 @@ pub(crate) async fn query(
     }
 }
 
+/// Returns the statement for a query that needs only one, with its decoder.
+///
 /// Lookups of runs are not `persistent`: a plan cached while the table was small would keep scanning all of it.
 fn select(statements: &Statements, query: TypedQuery<'_>, clock: Option<Timestamptz>) -> Result<Select, Fault> {
     Ok(match query {
@@ -124,6 +132,7 @@ fn select(statements: &Statements, query: TypedQuery<'_>, clock: Option<Timestam
             lenient(reply, statements.query(text).persistent(false).bind(Timestamptz(*due_before)))
         }
         TypedQuery::RecentOpenRuns { saga, from, few, reply } => {
+            // If the saga has at most `few` open runs, read them all. Otherwise read the recent runs by age.
             // `ORDER BY` and `IS TRUE` leave each scan with one usable index. Only one branch is executed.
             let select = sql!(
                 statements,
@@ -165,10 +174,8 @@ fn select(statements: &Statements, query: TypedQuery<'_>, clock: Option<Timestam
                  WHERE r.ended AND r.created < $1 AND r.updated < $1 AND (r.created, r.run) > ($2, $3)
                  ORDER BY r.created, r.run LIMIT $4"
             );
-            lenient(
-                reply,
-                select.bind(Timestamptz(*before)).bind(Timestamptz(*created)).bind(run.0).bind(i64::from(*limit)),
-            )
+            let select = select.bind(Timestamptz(*before)).bind(Timestamptz(*created)).bind(run.0);
+            lenient(reply, select.bind(i64::from(*limit)))
         }
         TypedQuery::Quarantined { page, reply } => lenient(reply, read::quarantined(statements, *page)),
         TypedQuery::OtherFingerprints { definitions, reply } => {

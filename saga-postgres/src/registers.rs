@@ -1,4 +1,6 @@
 //! The statements that read or swap many registers at once: see [`crate::batches`].
+//!
+//! A *register* is a named value in the store. A *swap* is a compare-and-swap of one register.
 
 use crate::decode::{all, decode};
 use crate::escape::escape;
@@ -38,6 +40,7 @@ const SWAP: &str = "
         WHERE g.name = ANY($1) AND g.name = l.name AND l.value IS NULL RETURNING g.name)
     TABLE added UNION ALL TABLE changed UNION ALL TABLE deleted";
 
+/// Returns the names and values of the registers in each range, in the order of `ranges`.
 pub(crate) async fn read(
     connection: &mut PgConnection,
     statements: &Statements,
@@ -67,9 +70,13 @@ pub(crate) async fn of_keys(
 pub(crate) fn rounds(swaps: Vec<Swap>) -> Vec<Vec<(usize, Swap)>> {
     let mut rounds: Vec<BTreeMap<String, (usize, Swap)>> = Vec::new();
     for (index, swap) in swaps.into_iter().enumerate() {
-        let free = rounds.iter().position(|round| !round.contains_key(&swap.0)).unwrap_or(rounds.len());
-        rounds.resize_with(rounds.len().max(free + 1), BTreeMap::new);
-        rounds[free].insert(swap.0.clone(), (index, swap));
+        let name = swap.0.clone();
+        match rounds.iter_mut().find(|round| !round.contains_key(&name)) {
+            Some(round) => {
+                round.insert(name, (index, swap));
+            }
+            None => rounds.push(BTreeMap::from([(name, (index, swap))])),
+        }
     }
     rounds.into_iter().map(|round| round.into_values().collect()).collect()
 }
@@ -94,5 +101,11 @@ pub(crate) async fn swap(
         .bind(column(round, |(_, (.., value))| value.as_deref().map(escape)));
     let mut swapped: Vec<String> = all(&statement.fetch_all(connection).await?)?;
     swapped.sort_unstable();
-    Ok(round.iter().filter(|(_, (name, ..))| swapped.binary_search(name).is_ok()).map(|(index, _)| *index).collect())
+    let mut indexes = Vec::new();
+    for (index, (name, ..)) in round {
+        if swapped.binary_search(name).is_ok() {
+            indexes.push(*index);
+        }
+    }
+    Ok(indexes)
 }

@@ -69,8 +69,9 @@ const LOCKS: &[(u32, &str, &str)] = &[
 /// Validates a schema name, and returns it as a quoted identifier.
 pub(crate) fn name(schema: &str) -> Result<String, StoreError> {
     let is_valid = |character: char| character.is_ascii_lowercase() || character.is_ascii_digit() || character == '_';
-    let first = schema.chars().next().is_some_and(|first| !first.is_ascii_digit());
-    if first && schema.len() <= 63 && schema.chars().all(is_valid) {
+    let has_valid_length = (1..=63).contains(&schema.len());
+    let starts_with_digit = schema.starts_with(|first: char| first.is_ascii_digit());
+    if has_valid_length && !starts_with_digit && schema.chars().all(is_valid) {
         return Ok(format!("\"{schema}\""));
     }
     Err(StoreError::NotAStore(format!(
@@ -95,6 +96,7 @@ pub(crate) fn create_schema(schema: &str) -> String {
     )
 }
 
+/// Returns SQL that creates the schema and the table of applied migrations, unless they exist.
 fn preamble(schema: &str) -> String {
     let create_schema = create_schema(schema);
     format!(
@@ -104,6 +106,7 @@ fn preamble(schema: &str) -> String {
     )
 }
 
+/// Returns SQL that records a migration as applied.
 fn record(schema: &str, number: u32, name: &str) -> String {
     format!("INSERT INTO {schema}.saga_migrations (number, name) VALUES ({number}, '{name}');")
 }
@@ -153,12 +156,14 @@ where
 
 /// Adds advice if a migration lacks a privilege or a lock.
 fn with_advice(fault: Fault, role: &str, schema: &str) -> Fault {
+    const INSUFFICIENT_PRIVILEGE: &str = "42501";
+    const LOCK_NOT_AVAILABLE: &str = "55P03";
     match fault {
-        Fault::Sql(error) if code(&error) == "42501" => Fault::Store(StoreError::NotAStore(format!(
+        Fault::Sql(error) if code(&error) == INSUFFICIENT_PRIVILEGE => Fault::Store(StoreError::NotAStore(format!(
             "the role {role} may not create the store's tables ({error}). Have an administrator run the script that \
              `PgStore::migrations` returns, or give the role a schema of its own: CREATE SCHEMA {schema} AUTHORIZATION \"{role}\""
         ))),
-        Fault::Sql(error) if code(&error) == "55P03" => Fault::Store(StoreError::Unavailable(format!(
+        Fault::Sql(error) if code(&error) == LOCK_NOT_AVAILABLE => Fault::Store(StoreError::Unavailable(format!(
             "the migration cannot lock the store's tables ({error}): end long transactions and backups, and try again"
         ))),
         fault => fault,
@@ -190,6 +195,7 @@ pub(crate) async fn check_version(dedicated: &mut DedicatedConnection, schema: &
     }
 }
 
+/// Applies the missing migrations in an open transaction.
 async fn apply(connection: &mut PgConnection, schema: &str) -> Result<(), Fault> {
     // If two processes create the schema concurrently, one gets a unique violation and retries.
     connection.execute(AssertSqlSafe(preamble(schema))).await?;
@@ -202,8 +208,10 @@ async fn apply(connection: &mut PgConnection, schema: &str) -> Result<(), Fault>
     connection.execute(AssertSqlSafe(lock)).await?;
     let done = applied(connection, schema).await?.unwrap_or(0);
     // Take the locks of the migrations that are still to come. A new store (`done` is 0) has no tables to lock.
-    for (_, table, mode) in LOCKS.iter().filter(|(number, ..)| (1..*number).contains(&done)) {
-        connection.execute(AssertSqlSafe(format!("LOCK TABLE {schema}.{table} IN {mode} MODE"))).await?;
+    for &(number, table, mode) in LOCKS {
+        if done > 0 && number > done {
+            connection.execute(AssertSqlSafe(format!("LOCK TABLE {schema}.{table} IN {mode} MODE"))).await?;
+        }
     }
     for (number, (name, text)) in (1..).zip(MIGRATIONS).skip(done as usize) {
         let step = format!("{}\n{}", text.replace("{schema}", schema), record(schema, number, name));
@@ -227,7 +235,8 @@ async fn applied(connection: &mut PgConnection, schema: &str) -> Result<Option<u
 pub(crate) async fn check_durability(dedicated: &mut DedicatedConnection, durable_storage: bool) -> Result<(), Fault> {
     let sql = "SELECT current_setting('fsync'), current_setting('synchronous_commit')";
     let (fsync, commit): (String, String) = select_one(dedicated, sql).await?;
-    if fsync != "on" && !durable_storage || commit == "off" {
+    let reaches_storage = fsync == "on" || durable_storage;
+    if !reaches_storage || commit == "off" {
         let message = format!(
             "the server runs with fsync = {fsync} and synchronous_commit = {commit}, and neither may be off. {DURABLE_STORAGE}"
         );

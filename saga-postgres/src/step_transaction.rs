@@ -133,10 +133,8 @@ impl TransactionalStore<PgTransaction> for PgStore {
                 primary.check(&mut transaction).await
             };
             let rolled_back = primary.with_timeout(rolled_back).await;
-            rolled_back.map_err(|fault| {
-                transaction.borrowed.is_broken = true;
-                fault.into_store_error()
-            })?;
+            transaction.borrowed.is_broken |= rolled_back.is_err();
+            rolled_back.map_err(Fault::into_store_error)?;
             if transaction.has_outbox_conflict {
                 return Err(StoreError::Unavailable("another transaction has used the same outbox key".to_owned()));
             }
@@ -156,6 +154,7 @@ impl TransactionalStore<PgTransaction> for PgStore {
 }
 
 impl PgStore {
+    /// Writes the step's outcome in its transaction, and commits unless that write is refused.
     async fn commit_step(
         &self,
         transaction: &mut PgTransaction,
@@ -178,6 +177,8 @@ impl PgStore {
         Ok(written)
     }
 
+    /// Commits a step above `READ COMMITTED`: inserts its entries, commits, and only then updates the run's row. See
+    /// [`write_ahead`].
     async fn commit_ahead(
         &self,
         transaction: &mut PgTransaction,
@@ -202,10 +203,11 @@ impl PgStore {
 /// Returns a refusal if the transaction certainly did not commit: it lost a conflict, the data was rejected, or the step
 /// ignored a failed statement. After any other fault the outcome is unknown, so it is returned as an error.
 fn refusal(fault: Fault) -> Result<Refused, StoreError> {
+    const IN_FAILED_TRANSACTION: &str = "25P02";
     if matches!(&fault, Fault::Sql(error) if is_serialization_conflict(error)) {
         return Ok(Refused::Conflict(fault.into_store_error().into_message()));
     }
-    if matches!(&fault, Fault::Sql(error) if code(error) == "25P02") {
+    if matches!(&fault, Fault::Sql(error) if code(error) == IN_FAILED_TRANSACTION) {
         let message = "a statement of the step failed, but the step did not answer with an error";
         return Ok(Refused::Rejected(format!("{message}: {}", fault.into_store_error())));
     }

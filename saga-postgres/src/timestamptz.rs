@@ -13,22 +13,24 @@ pub(crate) struct Timestamptz(pub(crate) Timestamp);
 /// PostgreSQL's epoch, 2000-01-01, in microseconds since 1970.
 const EPOCH: i64 = 946_684_800_000_000;
 
-/// The built-in OIDs of `timestamptz` and `timestamptz[]`.
-const OIDS: (u32, u32) = (1184, 1185);
+/// The built-in OID of `timestamptz`.
+const OID: u32 = 1184;
+/// The built-in OID of `timestamptz[]`.
+const ARRAY_OID: u32 = 1185;
 
 impl Type<Postgres> for Timestamptz {
     fn type_info() -> PgTypeInfo {
-        PgTypeInfo::with_oid(Oid(OIDS.0))
+        PgTypeInfo::with_oid(Oid(OID))
     }
 
     fn compatible(other: &PgTypeInfo) -> bool {
-        other.oid() == Some(Oid(OIDS.0))
+        other.oid() == Some(Oid(OID))
     }
 }
 
 impl PgHasArrayType for Timestamptz {
     fn array_type_info() -> PgTypeInfo {
-        PgTypeInfo::with_oid(Oid(OIDS.1))
+        PgTypeInfo::with_oid(Oid(ARRAY_OID))
     }
 }
 

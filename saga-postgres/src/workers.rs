@@ -43,6 +43,7 @@ const RENEW_RUNS: &str = "
     UPDATE {schema}.saga_runs r SET due = least(coalesce($2::timestamptz, clock_timestamp()) + $3, $4)
     FROM held WHERE r.run = held.run RETURNING r.run, r.fence, r.inbox_last";
 
+/// Extends the worker's own lease and those of its runs, and returns the latter.
 pub(crate) async fn renew(
     connection: &mut PgConnection,
     statements: &Statements,
@@ -68,11 +69,14 @@ const ADD_DEFINITIONS: &str = "
     INSERT INTO {schema}.saga_worker_definitions (worker, saga, version, fingerprint)
     SELECT $1, d.* FROM unnest($2::text[], $3::bigint[], $4::text[]) d";
 
+/// Returns the statements that register a worker and replace its definitions. They first delete the workers whose
+/// lease ended more than `retention` ago.
 pub(crate) fn enroll(
     statements: &Statements,
     worker: &WorkerId,
     definitions: &[DefinitionRow],
-    (lease, retention): (Duration, Duration),
+    lease: Duration,
+    retention: Duration,
     clock: Option<Timestamp>,
 ) -> Vec<Statement> {
     vec![
@@ -92,6 +96,7 @@ const LEAVE_RUNS: &str = "
     UPDATE {schema}.saga_runs r SET worker = NULL, due = coalesce($2::timestamptz, clock_timestamp())
     FROM held WHERE r.run = held.run";
 
+/// Returns the statements that mark a worker as gone, and make its runs due for the others.
 pub(crate) fn leave(statements: &Statements, worker: &WorkerId, clock: Option<Timestamp>) -> Vec<Statement> {
     [LEAVE, LEAVE_RUNS].map(|text| statements.query(text).bind(escape(&worker.0)).bind(clock.map(Timestamptz))).into()
 }

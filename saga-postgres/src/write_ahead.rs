@@ -37,7 +37,8 @@ const UPDATE_RUN: &str = "
 /// journal and its summary, like the outcome of an attempt.
 pub(crate) fn required_for<'o>(isolation_level: &str, operation: &'o Operation) -> Option<&'o Append> {
     let Some(Write::Append(append)) = operation.fast_path() else { return None };
-    if append.inbox_seen.is_some() || !append.inbox_taken.is_empty() || append.head.state.is_terminal() {
+    let uses_inbox = append.inbox_seen.is_some() || !append.inbox_taken.is_empty();
+    if uses_inbox || append.head.state.is_terminal() {
         return None;
     }
     match isolation_level {
@@ -87,7 +88,11 @@ async fn check(backend: &PgBackend, append: &Append) -> Result<Result<Timestamp,
     let Some(row) = found else { return Ok(Err(Refused::NoSuchRun(run))) };
     let now = decode(&row, 0)?;
     let loaded = run_with_length(&row, 1)?;
-    Ok(loaded.standing().append(append).map(|()| rules::stamp(backend.reading().unwrap_or(now), loaded.row.updated)))
+    if let Err(refused) = loaded.standing().append(append) {
+        return Ok(Err(refused));
+    }
+    let now = backend.reading().unwrap_or(now);
+    Ok(Ok(rules::stamp(now, loaded.row.updated)))
 }
 
 /// Brings the run's row up to date after the commit.

@@ -75,16 +75,22 @@ fn text(mask: usize) -> String {
     let mut parts = Vec::new();
     let mut counts = Vec::new();
     let mut offset = 0;
-    for (index, (sql, parameters)) in PARTS.into_iter().enumerate().filter(|(index, _)| mask & (1 << index) != 0) {
+    for (index, (sql, parameters)) in PARTS.into_iter().enumerate() {
+        if mask & (1 << index) == 0 {
+            continue;
+        }
+        let mut sql = sql.to_owned();
         // Descending, so that no parameter is renumbered twice.
-        let renumber =
-            |sql: String, number: usize| sql.replace(&format!("${number}::"), &format!("${}::", number + offset));
-        parts.push(format!("p{index} AS ({} RETURNING 1)", (1..=parameters).rev().fold(sql.to_owned(), renumber)));
+        for number in (1..=parameters).rev() {
+            sql = sql.replace(&format!("${number}::"), &format!("${}::", number + offset));
+        }
+        parts.push(format!("p{index} AS ({sql} RETURNING 1)"));
         counts.push(format!("(SELECT count(*) FROM p{index})"));
         offset += parameters;
     }
+    let statement = format!("WITH {} SELECT {}", parts.join(", "), counts.join(", "));
     // Shorter is faster: sqlx hashes the text on each use.
-    format!("WITH {} SELECT {}", parts.join(", "), counts.join(", ")).split_whitespace().collect::<Vec<_>>().join(" ")
+    statement.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Stores all changes, and checks the number of rows of each kind.
@@ -96,10 +102,15 @@ pub(crate) async fn write_back(
     let priorities = changes.priorities();
     let Changes { mut created, changed, entries, items, taken, reviews } = changes;
     // The same order as in `fast_path::write`, to prevent deadlocks.
-    created.sort_by(|one, other| (&one.row.tenant, &one.row.key).cmp(&(&other.row.tenant, &other.row.key)));
+    created.sort_by(|a, b| (&a.row.tenant, &a.row.key).cmp(&(&b.row.tenant, &b.row.key)));
     let counts = [created.len(), changed.len(), entries.len(), items.len(), taken.len()];
     // Bit `i` is set if `PARTS[i]` has rows to write.
-    let mask = counts.iter().rev().fold(0, |mask, count| (mask << 1) | usize::from(*count > 0));
+    let mut mask = 0_usize;
+    for (index, count) in counts.into_iter().enumerate() {
+        if count > 0 {
+            mask |= 1 << index;
+        }
+    }
     if mask != 0 {
         let statement = bind_any(statements.query(&TEXTS[mask]), &created, |statement, runs| {
             bind_new_runs(statement, runs, &priorities)
@@ -119,6 +130,7 @@ pub(crate) async fn write_back(
     Ok(())
 }
 
+/// Binds the rows of one part. A part without rows is not in the statement, so it has no parameters.
 fn bind_any<R>(statement: Statement, rows: &[R], bind: impl FnOnce(Statement, &[R]) -> Statement) -> Statement {
     if rows.is_empty() { statement } else { bind(statement, rows) }
 }
@@ -195,6 +207,7 @@ fn bind_taken(statement: Statement, taken: &[(RunId, u64, Timestamp)]) -> Statem
         .bind(column(taken, |(.., at)| Timestamptz(*at)))
 }
 
+/// Binds the parameters of [`INSERT_REVIEW`]. `notice` is the due time and the attempts of the notice to its owner.
 pub(crate) fn bind_review(statement: Statement, review: &ReviewRow, notice: Option<ToTell>) -> Statement {
     let json = |value: serde_json::Result<String>| value.unwrap_or_else(|error| error.to_string());
     let (requested_by, requested_at) = review.requested.as_ref().map(|(by, at)| (escape(by), Timestamptz(*at))).unzip();

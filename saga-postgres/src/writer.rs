@@ -143,13 +143,21 @@ async fn lock_connection([first, second]: &WriteConnections) -> OwnedMutexGuard<
     if free.dedicated.is_ready() {
         return free;
     }
-    Arc::clone(second).try_lock_owned().ok().filter(|second| second.dedicated.is_ready()).unwrap_or(free)
+    try_lock_if_ready(second).unwrap_or(free)
+}
+
+/// Locks a connection if it is idle and open.
+fn try_lock_if_ready(
+    connection: &Arc<tokio::sync::Mutex<WriteConnection>>,
+) -> Option<OwnedMutexGuard<WriteConnection>> {
+    let connection = Arc::clone(connection).try_lock_owned().ok()?;
+    if connection.dedicated.is_ready() { Some(connection) } else { None }
 }
 
 /// Locks a connection that is idle and open. If the second one is only not open yet, opens it for a later group.
 fn idle_connection([first, second]: &WriteConnections) -> Option<OwnedMutexGuard<WriteConnection>> {
     let Ok(second) = Arc::clone(second).try_lock_owned() else {
-        return Arc::clone(first).try_lock_owned().ok().filter(|first| first.dedicated.is_ready());
+        return try_lock_if_ready(first);
     };
     if second.dedicated.is_ready() {
         return Some(second);
@@ -178,19 +186,23 @@ struct WriteConnection {
 }
 
 impl WriteConnection {
+    /// Commits the operations of a group, and splits the results by job.
     async fn commit_all(&mut self, batch: Vec<Job>, connections: &WriteConnections) -> Vec<Reply> {
         let operations: Vec<SharedOperation> = batch.iter().flat_map(|job| job.operations.iter().cloned()).collect();
         let (results, failure) = self.commit_operations(&operations, connections).await;
         let mut results = results.into_iter();
-        let replies = batch.into_iter().map(|Job { operations, sender }| {
-            let all: Vec<_> = results.by_ref().take(operations.len()).collect();
-            let results = match &failure {
-                Some(error) if all.iter().any(Option::is_none) => self.partial_results(&operations, all, error),
-                _ => Ok(all.into_iter().flatten().collect()),
+        let mut replies = Vec::with_capacity(batch.len());
+        for Job { operations, sender } in batch {
+            let job_results: Vec<_> = results.by_ref().take(operations.len()).collect();
+            let reply = match &failure {
+                Some(error) if job_results.iter().any(Option::is_none) => {
+                    self.partial_results(&operations, job_results, error)
+                }
+                _ => Ok(job_results.into_iter().flatten().collect()),
             };
-            (sender, results)
-        });
-        replies.collect()
+            replies.push((sender, reply));
+        }
+        replies
     }
 
     fn in_doubt(&self) -> MutexGuard<'_, InDoubtWrites> {
@@ -310,6 +322,7 @@ impl WriteConnection {
         fault.into_store_error()
     }
 
+    /// Commits the operations in one transaction. That resolves those which were in doubt.
     async fn commit(&mut self, operations: &[SharedOperation]) -> Result<WriteResults, Fault> {
         let statements = Arc::clone(&self.statements);
         let clock = self.clock.clone();
@@ -319,7 +332,9 @@ impl WriteConnection {
         let (results, due) = self.dedicated.transact(work).await?;
         self.schema_broken.store(false, Ordering::Release);
         self.cursor.mark_due(due);
-        operations.iter().filter_map(|operation| operation.as_write()).for_each(|write| self.in_doubt().settle(write));
+        for write in operations.iter().filter_map(|operation| operation.as_write()) {
+            self.in_doubt().settle(write);
+        }
         Ok(results)
     }
 
@@ -349,9 +364,12 @@ impl WriteConnection {
                     results[*index] = written.map(|(outcome, _)| Ok(outcome));
                 }
             }
-            // The store is unavailable if the lookup of a commit has failed.
+            // The statement may have committed: its connection was lost, or the lookup of its commit has failed, which
+            // shows as `Unavailable`.
             Err(fault) if fault.is_lost() || matches!(fault, Fault::Store(StoreError::Unavailable(_))) => {
-                sent.iter().filter_map(|operation| operation.as_write()).for_each(|write| self.in_doubt().add(write));
+                for write in sent.iter().filter_map(|operation| operation.as_write()) {
+                    self.in_doubt().add(write);
+                }
             }
             // The fallback to a transaction finds out which write is at fault.
             Err(_) => {}
