@@ -30,6 +30,7 @@ pub(crate) struct SqliteBackend {
     pub(crate) writer: Writer,
     pub(crate) readers: Readers,
     pub(crate) clock: Arc<dyn Clock>,
+    /// Detects forward jumps of the clock, which would otherwise expire all leases at once.
     pub(crate) jumps: Arc<Pace>,
     pub(crate) backlog: Backlog,
     pub(crate) takeover: Arc<Takeover>,
@@ -65,7 +66,8 @@ impl SqliteBackend {
     ) -> StoreFuture<'_, T> {
         let written = self.write_in_parts(Priority::Normal, move |connection, now, savepoints| {
             let mut tx = Tx::new(connection, now);
-            Ok((work(&mut tx, savepoints)?, tx.made_due))
+            let value = work(&mut tx, savepoints)?;
+            Ok((value, tx.made_due))
         });
         Box::pin(async move {
             let (value, made_due) = written.await?;
@@ -111,7 +113,8 @@ impl Backend for SqliteBackend {
         self.write_and_notify(move |tx, _| {
             tx.made_due = matches!(mutation, Mutation::ReleaseWorker(_));
             let applied = mutation::apply(tx.connection, &mutation, tx.now)?;
-            takeover.after(tx.connection, &mutation).map(|()| applied)
+            takeover.after(tx.connection, &mutation)?;
+            Ok(applied)
         })
     }
 
@@ -129,7 +132,7 @@ impl Backend for SqliteBackend {
         let claimed = self.write(Priority::Normal, move |connection, now| {
             let lease_time = jumps.judged(now, steady, claim.lease);
             let dead = takeover.dead_leases(connection, &claim, now)?;
-            claim::claim(connection, &backlog, &claim, dead, (now, lease_time))
+            claim::claim(connection, &backlog, &claim, dead, now, lease_time)
         });
         Box::pin(async move { claimed.await.inspect(|claimed| self.updates.claimed(claimed)) })
     }

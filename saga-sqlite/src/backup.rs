@@ -63,29 +63,39 @@ pub fn restore(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<Option<Pa
     drop(fs::remove_file(&staged));
     copy_database(&source, if exists { &to } else { &from }, &staged)?;
     start_recovery(&staged, &from).inspect_err(|_| drop(fs::remove_file(&staged)))?;
-    // Move the log even if its database is gone: SQLite would apply it to the restored file.
-    let kept = (1..).map(|number| match number {
-        1 => with_suffix(&to, ".before-restore"),
-        number => with_suffix(&to, &format!(".before-restore-{number}")),
-    });
-    let kept = kept.into_iter().find(|kept| !kept.exists()).unwrap_or_else(|| with_suffix(&to, ".before-restore"));
-    for suffix in ["", "-wal", "-shm", "-journal"] {
-        let old = with_suffix(&to, suffix);
-        if old.exists() {
-            fs::rename(&old, with_suffix(&kept, suffix)).map_err(|error| file_error(&old, &error))?;
-        }
-    }
+    let kept = move_old_store(&to)?;
     fs::rename(&staged, &to).map_err(|error| file_error(&to, &error))?;
     sync_parent(&to)?;
     Ok(if exists { Some(kept) } else { None })
 }
 
-/// Records the lost period before the staged file becomes the store, so that no worker sees one without the other.
+/// Renames the database and its log files to the first free name of the form `<file>.before-restore[-<number>]`, and
+/// returns that name.
+fn move_old_store(database: &Path) -> Result<PathBuf, StoreError> {
+    let mut kept = with_suffix(database, ".before-restore");
+    let mut number = 1;
+    while kept.exists() {
+        number += 1;
+        kept = with_suffix(database, &format!(".before-restore-{number}"));
+    }
+    // Move the log even if its database is gone: SQLite would apply it to the restored file.
+    for suffix in ["", "-wal", "-shm", "-journal"] {
+        let old = with_suffix(database, suffix);
+        if old.exists() {
+            fs::rename(&old, with_suffix(&kept, suffix)).map_err(|error| file_error(&old, &error))?;
+        }
+    }
+    Ok(kept)
+}
+
+/// Records that the commits since the backup are lost. This happens before the staged file becomes the store, so that
+/// no worker sees the restored runs without that record.
 fn start_recovery(staged: &Path, backup: &Path) -> Result<(), StoreError> {
     let connection = Connection::open(staged).map_err(store_error)?;
     let now = SystemClock.now();
     let since = newest_commit(&connection).map_err(store_error)?;
-    // Any other schema stays, because the restore may be meant to roll back an upgrade.
+    // The record is a register, so migrate a schema that has none. Do not migrate any other, because the restore may be
+    // meant to roll back an upgrade.
     if !table_exists(&connection, "saga_registers").map_err(store_error)? {
         schema::migrate(&connection, &TIMEOUTS, now)?;
     }
@@ -99,6 +109,7 @@ fn start_recovery(staged: &Path, backup: &Path) -> Result<(), StoreError> {
     connection.close().map_err(|(_, error)| store_error(error))
 }
 
+/// Returns the latest time in the tables that record one. An older schema may lack some of them.
 fn newest_commit(connection: &Connection) -> rusqlite::Result<Timestamp> {
     let mut newest = 0;
     for (table, time) in
@@ -135,9 +146,12 @@ fn ensure_replaceable(path: &Path) -> Result<(), StoreError> {
     let connection = open_read_only(path)?;
     let tables = connection.query_row("SELECT count(*) FROM sqlite_schema", [], |row| row.get::<_, i64>(0));
     // A damaged store is the usual reason for a restore, so allow replacing an unreadable file.
-    if tables.is_err()
-        || schema::identify(&connection).map_err(|error| with_path(&Location::File(path.to_owned()), error))? == 0
-    {
+    if tables.is_err() {
+        return Ok(());
+    }
+    let version = schema::identify(&connection).map_err(|error| with_path(&Location::File(path.to_owned()), error))?;
+    let is_empty = version == 0;
+    if is_empty {
         return Ok(());
     }
     let live = "SELECT count(*) FROM saga_workers WHERE until > ?1";

@@ -54,23 +54,23 @@ fn ensure_same_file(location: &Location, connection: &Connection) -> Result<(), 
         ));
     };
     // rusqlite returns `None` for a path that is not UTF-8.
-    match connection.path() {
-        Some(theirs) if std::fs::canonicalize(theirs).ok() != path.canonicalize().ok() => Err(StoreError::NotAStore(
-            format!("the transaction is in \"{theirs}\": begin it in the file of the store, {}", path.display()),
-        )),
-        _ => Ok(()),
+    let Some(theirs) = connection.path() else { return Ok(()) };
+    if std::fs::canonicalize(theirs).ok() == path.canonicalize().ok() {
+        return Ok(());
     }
+    let message = format!("the transaction is in \"{theirs}\": begin it in the file of the store, {}", path.display());
+    Err(StoreError::NotAStore(message))
 }
 
 /// Takes the write lock with a statement that changes nothing.
 fn take_write_lock(connection: &Connection) -> Result<(), StoreError> {
-    connection.execute_batch("DELETE FROM saga_migrations WHERE false").map_err(|error| match is_busy(&error) {
-        true => StoreError::Unavailable(format!(
+    match connection.execute_batch("DELETE FROM saga_migrations WHERE false") {
+        Err(error) if is_busy(&error) => Err(StoreError::Unavailable(format!(
             "{error}. SQLite does not wait for the write lock in a transaction that has read already: begin it with \
              `TransactionBehavior::Immediate`, and keep a busy timeout on the connection"
-        )),
-        false => store_error(error),
-    })
+        ))),
+        result => result.map_err(store_error),
+    }
 }
 
 /// Makes each write atomic, so that a failed one leaves the caller's transaction as it was.

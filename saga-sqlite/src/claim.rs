@@ -1,4 +1,8 @@
 //! Claims: the index lookups that find due runs without reading ended ones, and the updates that lease them.
+//!
+//! A run's *position* is its due time and its ID. The backlog chooses the runs through [`Queues`]: it scans them first,
+//! and then leases a *share* of each queue. Rows are addressed by SQLite's row ID, which works even if a run's own ID
+//! is damaged.
 
 use crate::decode::{decode, lossy, to_i64};
 use crate::fault::{Fault, exactly_one};
@@ -48,12 +52,13 @@ pub(crate) fn claim(
     backlog: &Backlog,
     claim: &Claim,
     dead: Vec<DeadLease>,
-    (now, lease_time): (Timestamp, Timestamp),
+    now: Timestamp,
+    lease_time: Timestamp,
 ) -> Result<Vec<Claimed>, Fault> {
     let due = &mut Due { connection, claim, now, lease_time };
     let mut claimed = due.take_over(dead)?;
-    let rest =
-        Claim { limit: claim.limit.saturating_sub(u32::try_from(claimed.len()).unwrap_or(u32::MAX)), ..claim.clone() };
+    let taken_over = u32::try_from(claimed.len()).unwrap_or(u32::MAX);
+    let rest = Claim { limit: claim.limit.saturating_sub(taken_over), ..claim.clone() };
     claimed.extend(run_blocking(backlog.claim(due, &rest, now))?);
     Ok(claimed)
 }
@@ -62,28 +67,37 @@ pub(crate) fn claim(
 pub(crate) fn quarantine_undecodable(connection: &Connection, runs: &[RunId], now: Timestamp) -> Result<(), Fault> {
     let mut find = connection.prepare_cached("SELECT rowid FROM saga_runs WHERE run = ?1")?;
     for run in runs {
-        if let Some(row) = find.query_row([run.to_string()], |row| row.get(0)).optional()?
-            && let Err(cause) = summary(connection, row)?
+        if let Some(row_id) = find.query_row([run.to_string()], |row| row.get(0)).optional()?
+            && let Err(cause) = read_run(connection, row_id)?
         {
-            quarantine_unreadable(connection, row, &cause, now)?;
+            quarantine_unreadable(connection, row_id, &cause, now)?;
         }
     }
     Ok(())
 }
 
-fn summary(connection: &Connection, row: i64) -> Result<Result<RunRow, InvalidColumn>, Fault> {
+/// Reads a run by its row ID. The inner error means that the row cannot be decoded.
+fn read_run(connection: &Connection, row_id: i64) -> Result<Result<RunRow, InvalidColumn>, Fault> {
     let mut statement = connection.prepare_cached(&format!("SELECT {RUN} FROM saga_runs r WHERE r.rowid = ?1"))?;
-    Ok(statement.query_row([row], |row| Ok(decode(row, 0)))?)
+    Ok(statement.query_row([row_id], |row| Ok(decode(row, 0)))?)
 }
 
-fn lease(connection: &Connection, row: i64, granted: Claimed) -> Result<Claimed, Fault> {
+/// Stores the lease that [`Claim::grant`] has computed.
+fn lease(connection: &Connection, row_id: i64, granted: Claimed) -> Result<Claimed, Fault> {
     let RunRow { fence, claims, worker, due, .. } = &granted.row;
     let changed = connection
         .prepare_cached("UPDATE saga_runs SET fence = ?2, claims = ?3, worker = ?4, due = ?5 WHERE rowid = ?1")?
-        .execute(params![row, to_i64(*fence), claims, worker.as_ref().map(|worker| &worker.0), due.map(|due| due.0)])?;
+        .execute(params![
+            row_id,
+            to_i64(*fence),
+            claims,
+            worker.as_ref().map(|worker| &worker.0),
+            due.map(|due| due.0)
+        ])?;
     exactly_one(changed)?;
-    // A run's lease can end after its worker's last renewal does. If this worker gives the run up, its successor finds
-    // the end of the dead worker's lease in that worker's row.
+    // The run is taken from a dead worker before its lease has ended, and the update above has overwritten that end. It
+    // can be later than the end of the worker's own lease, as for a run claimed after the last renewal. Keep it in the
+    // dead worker's row, where the next worker finds it if this one gives the run up.
     if let Some(dead) = &granted.lost_by
         && granted.due > granted.at
     {
@@ -97,11 +111,11 @@ fn lease(connection: &Connection, row: i64, granted: Claimed) -> Result<Claimed,
 /// Quarantines a run that the kernel cannot load because its row cannot be decoded. Damaged columns are not changed.
 fn quarantine_unreadable(
     connection: &Connection,
-    row: i64,
+    row_id: i64,
     cause: &InvalidColumn,
     now: Timestamp,
 ) -> Result<(), Fault> {
-    tracing::error!(row, %cause, "cannot read a run's row; the run is quarantined");
+    tracing::error!(row = row_id, %cause, "cannot read a run's row; the run is quarantined");
     let reason = Reason::JournalBroken;
     let message = rules::unreadable_row(cause);
     let mut statement = connection.prepare_cached(
@@ -109,7 +123,7 @@ fn quarantine_unreadable(
          RETURNING run, saga, owner",
     )?;
     let retry_at = now.plus(rules::UNREADABLE_RETRY).0;
-    let names = statement.query_row(params![row, rules::cause(&message), reason.name(), retry_at], |row| {
+    let names = statement.query_row(params![row_id, rules::cause(&message), reason.name(), retry_at], |row| {
         Ok((decode(row, 0), lossy(row, 1), lossy(row, 2)))
     })?;
     // A run whose ID is damaged gets no review, but is still listed as quarantined.
@@ -124,6 +138,7 @@ fn quarantine_unreadable(
     if updated == 0 { put_review(connection, &review, Some((now, 0))) } else { Ok(()) }
 }
 
+/// The due runs, as one claim sees them.
 struct Due<'a> {
     connection: &'a Connection,
     claim: &'a Claim,
@@ -139,26 +154,27 @@ impl Due<'_> {
     fn find<T: FromColumns>(
         &self,
         sql: &str,
-        (definition, from): (&DefinitionRow, Option<Position>),
+        definition: &DefinitionRow,
+        from: Option<Position>,
         more: &[&dyn ToSql],
         limit: u32,
     ) -> Result<Found<T>, Fault> {
         let (due, run) = from.map_or((i64::MIN, String::new()), |(due, run)| (due.0, run.to_string()));
         let fingerprint = definition.fingerprint.to_string();
         let worker = &self.claim.worker.0;
-        let own =
+        let common =
             params![definition.saga, definition.version, fingerprint, due, run, self.now.0, worker, self.lease_time.0];
         let mut statement = self.connection.prepare_cached(sql)?;
-        let rows =
-            statement.query_map(params_from_iter(own.iter().chain(more)), |row| Ok((row.get(0)?, decode(row, 1))))?;
+        let rows = statement
+            .query_map(params_from_iter(common.iter().chain(more)), |row| Ok((row.get(0)?, decode(row, 1))))?;
         Ok(rows.take(limit as usize).collect::<Result<_, _>>()?)
     }
 
     /// Leases a run, or quarantines it if its row cannot be decoded.
-    fn take(&self, row: i64) -> Result<Option<Claimed>, Fault> {
-        match summary(self.connection, row)? {
-            Ok(run) => lease(self.connection, row, self.claim.grant(run, self.now)).map(Some),
-            Err(cause) => quarantine_unreadable(self.connection, row, &cause, self.now).map(|()| None),
+    fn take(&self, row_id: i64) -> Result<Option<Claimed>, Fault> {
+        match read_run(self.connection, row_id)? {
+            Ok(run) => lease(self.connection, row_id, self.claim.grant(run, self.now)).map(Some),
+            Err(cause) => quarantine_unreadable(self.connection, row_id, &cause, self.now).map(|()| None),
         }
     }
 
@@ -171,10 +187,11 @@ impl Due<'_> {
             leased.entry(lease.tenant.clone()).and_modify(|count| *count = count.saturating_sub(1));
         }
         let mut claimed = Vec::new();
-        for DeadLease { row, tenant } in dead {
-            if self.claim.limits.room(&tenant, leased.get(&tenant).copied().unwrap_or(0), 1) > 0 {
+        for DeadLease { row: row_id, tenant } in dead {
+            let in_use = leased.get(&tenant).copied().unwrap_or(0);
+            if self.claim.limits.room(&tenant, in_use, 1) > 0 {
                 *leased.entry(tenant).or_default() += 1;
-                claimed.extend(self.take(row)?);
+                claimed.extend(self.take(row_id)?);
             }
         }
         Ok(claimed)
@@ -185,19 +202,20 @@ impl Queues for Due<'_> {
     type Error = Fault;
 
     async fn scan(&mut self, scans: &[Scan]) -> Result<Vec<Vec<DueRun>>, Fault> {
-        let scan = |Scan { definition, from, limit, .. }: &Scan| {
+        let mut found = Vec::new();
+        for Scan { definition, from, limit, .. } in scans {
             let mut runs = Vec::new();
-            for (row, decoded) in self.find(&SCAN, (definition, *from), &[], *limit)? {
+            for (row_id, decoded) in self.find(&SCAN, definition, *from, &[], *limit)? {
                 match decoded {
                     Ok((position, tenant, stage, priority)) => {
-                        runs.push(DueRun::new(position, tenant, stage, priority))
+                        runs.push(DueRun::new(position, tenant, stage, priority));
                     }
-                    Err(cause) => quarantine_unreadable(self.connection, row, &cause, self.now)?,
+                    Err(cause) => quarantine_unreadable(self.connection, row_id, &cause, self.now)?,
                 }
             }
-            Ok(runs)
-        };
-        scans.iter().map(scan).collect()
+            found.push(runs);
+        }
+        Ok(found)
     }
 
     async fn leased(&mut self) -> Result<HashMap<String, usize>, Fault> {
@@ -214,8 +232,12 @@ impl Queues for Due<'_> {
     async fn lease(&mut self, shares: &[Share]) -> Result<Vec<Vec<Taken>>, Fault> {
         let lease = |Share { definition, tenant, stage, priority, first, last, limit, .. }: &Share| {
             let more = params![last.0.0, last.1.to_string(), tenant, stage.name(), priority.name()];
-            let found = self.find(&SHARE, (definition, Some(*first)), more, *limit)?;
-            found.into_iter().map(|(row, position)| Ok((position.unwrap_or(*first), self.take(row)?))).collect()
+            let found = self.find(&SHARE, definition, Some(*first), more, *limit)?;
+            let mut taken = Vec::new();
+            for (row_id, position) in found {
+                taken.push((position.unwrap_or(*first), self.take(row_id)?));
+            }
+            Ok(taken)
         };
         shares.iter().map(lease).collect()
     }

@@ -75,15 +75,16 @@ fn check_path(path: &Path, purpose: Purpose) -> Result<(), StoreError> {
     if path.is_dir() {
         return Err(StoreError::NotAStore("it is a directory".to_owned()));
     }
-    match path.parent() {
-        Some(parent) if !parent.as_os_str().is_empty() && !parent.is_dir() => {
-            Err(StoreError::Unavailable(format!("the directory {} does not exist", parent.display())))
-        }
-        _ if !purpose.creates_file() && !path.exists() => {
-            Err(StoreError::Unavailable("there is no such file".to_owned()))
-        }
-        _ => Ok(()),
+    if let Some(parent) = path.parent()
+        && !parent.as_os_str().is_empty()
+        && !parent.is_dir()
+    {
+        return Err(StoreError::Unavailable(format!("the directory {} does not exist", parent.display())));
     }
+    if !purpose.creates_file() && !path.exists() {
+        return Err(StoreError::Unavailable("there is no such file".to_owned()));
+    }
+    Ok(())
 }
 
 /// Adds the file's path to an error, because a program may use several stores.
@@ -139,13 +140,14 @@ pub(crate) fn verify(connection: &Connection, location: &Location, timeouts: &Lo
     let busy = i64::try_from(timeouts.busy.as_millis()).unwrap_or(i64::from(i32::MAX)).min(i64::from(i32::MAX));
     let expected = [
         ("journal_mode", log.to_owned()),
+        // SQLite reports `FULL` as 2.
         ("synchronous", "2".to_owned()),
         ("foreign_keys", "1".to_owned()),
         ("busy_timeout", busy.to_string()),
     ];
     for (pragma, expected) in expected {
-        let found = match retry_while_busy(timeouts, || connection.pragma_query_value(None, pragma, |row| row.get(0)))?
-        {
+        let value = retry_while_busy(timeouts, || connection.pragma_query_value(None, pragma, |row| row.get(0)))?;
+        let found = match value {
             Value::Integer(number) => number.to_string(),
             Value::Text(text) => text,
             _ => String::new(),

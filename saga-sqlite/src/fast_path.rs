@@ -17,6 +17,7 @@ pub(crate) struct FastPath<'c> {
     has_policy: Option<bool>,
 }
 
+/// A statement of the fast path. Its discriminant is its index in [`FastPath::prepared`].
 #[derive(Clone, Copy)]
 enum Sql {
     Create,
@@ -57,6 +58,8 @@ impl<'c> FastPath<'c> {
         Ok(written)
     }
 
+    /// Returns whether the store's key policy, if it has one, lets this run start. If not, the kernel handles the
+    /// start.
     fn policy_allows(&mut self, new: &NewRun, now: Timestamp) -> Result<bool, Fault> {
         if !has_key(new.run, &new.key) {
             return Ok(true);
@@ -81,7 +84,7 @@ impl<'c> FastPath<'c> {
         };
         match &mut self.prepared[sql as usize] {
             Some(statement) => statement.execute(values),
-            none => none.insert(self.connection.prepare_cached(text)?).execute(values),
+            empty_slot => empty_slot.insert(self.connection.prepare_cached(text)?).execute(values),
         }
     }
 }
@@ -118,6 +121,7 @@ fn create(path: &mut FastPath<'_>, new: &NewRun, now: Timestamp) -> Result<Optio
             worker,
             due.unwrap_or(now).0,
             at.0,
+            // The fence and the number of claims: 1 if the run starts with a lease, and otherwise 0.
             worker.is_some(),
             new.priority().name(),
         ],

@@ -51,7 +51,10 @@ impl Fault {
     }
 
     pub(crate) fn into_store_error(self) -> StoreError {
-        self.into_refusal().map_or_else(|error| error, |refused| StoreError::Unavailable(refused.to_string()))
+        match self.into_refusal() {
+            Ok(refused) => StoreError::Unavailable(refused.to_string()),
+            Err(error) => error,
+        }
     }
 }
 

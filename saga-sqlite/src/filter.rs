@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 
 const OPEN: &str = "r.ended = 0";
 
-/// No index has both kinds. `NOT INDEXED` still allows lookups by row ID.
+/// Selects open and abandoned runs through two indexes, because none has both kinds.
+/// `NOT INDEXED` still allows lookups by row ID.
 const OPEN_OR_ABANDONED: &str = "r.rowid IN (SELECT rowid FROM saga_runs INDEXED BY saga_runs_open WHERE ended = 0
     UNION ALL SELECT rowid FROM saga_runs INDEXED BY saga_runs_ended WHERE ended = 1 AND state = 'abandoned')";
 
@@ -22,20 +23,8 @@ pub(crate) struct RunCondition {
 impl RunCondition {
     pub(crate) fn new(query @ RunQuery { filter, labels, listed, access, after, .. }: &RunQuery) -> RunCondition {
         let RunFilter { states, saga, version, tenant, key, step, text, reason, reference, .. } = filter;
-        let only_open = !states.is_empty() && states.iter().all(|state| !state.is_terminal());
-        let has_full_key = key.is_some() && tenant.is_some();
-        // Keys and labels have selective indexes, and open or abandoned runs are few enough to sort. Other queries scan
-        // by age.
-        // `rows` is the condition that goes with the index. "1" is SQL for true.
-        let (index, rows) = match states[..] {
-            _ if has_full_key || !labels.is_empty() => ("", if only_open { OPEN } else { "1" }),
-            _ if only_open && query.needs_error => ("INDEXED BY saga_runs_failing", OPEN),
-            _ if only_open => ("INDEXED BY saga_runs_open", OPEN),
-            [State::Abandoned] => ("INDEXED BY saga_runs_ended", "r.ended = 1"),
-            _ if query.is_open_or_abandoned() => ("NOT INDEXED", OPEN_OR_ABANDONED),
-            _ => ("INDEXED BY saga_runs_created", "1"),
-        };
-        let mut condition = RunCondition { index, sql: rows.to_owned(), values: Vec::new() };
+        let (index, index_condition) = choose_index(query);
+        let mut condition = RunCondition { index, sql: index_condition.to_owned(), values: Vec::new() };
         let is_included = |state: &State| states.is_empty() || states.contains(state);
         let names: Vec<String> =
             State::ALL.iter().filter(|state| is_included(state)).map(|state| format!("'{}'", state.name())).collect();
@@ -80,7 +69,9 @@ impl RunCondition {
                 names.join(", ")
             ));
         }
-        labels.iter().for_each(|label| condition.and_label(label));
+        for label in labels {
+            condition.and_label(label);
+        }
         if let Some((created, run)) = after {
             condition.values.extend([created.0.into(), run.to_string().into()]);
             let last = condition.values.len();
@@ -103,12 +94,36 @@ impl RunCondition {
         self.sql.push(')');
     }
 
+    /// Adds a condition if `value` is set. Each `?` in it stands for that value.
     fn and(&mut self, condition: &str, value: Option<impl Into<Value>>) {
         if let Some(value) = value {
             self.values.push(value.into());
             self.sql.push_str(" AND ");
             self.sql.push_str(&condition.replace('?', &format!("?{}", self.values.len())));
         }
+    }
+}
+
+/// Returns the index clause for a query, and the condition that goes with that index. "1" is SQL for true.
+///
+/// Keys and labels have selective indexes, and open or abandoned runs are few enough to sort. Other queries scan by
+/// age.
+fn choose_index(query: &RunQuery) -> (&'static str, &'static str) {
+    let RunFilter { states, tenant, key, .. } = &query.filter;
+    let only_open = !states.is_empty() && states.iter().all(|state| !state.is_terminal());
+    let has_full_key = key.is_some() && tenant.is_some();
+    if has_full_key || !query.labels.is_empty() {
+        ("", if only_open { OPEN } else { "1" })
+    } else if only_open && query.needs_error {
+        ("INDEXED BY saga_runs_failing", OPEN)
+    } else if only_open {
+        ("INDEXED BY saga_runs_open", OPEN)
+    } else if matches!(states[..], [State::Abandoned]) {
+        ("INDEXED BY saga_runs_ended", "r.ended = 1")
+    } else if query.is_open_or_abandoned() {
+        ("NOT INDEXED", OPEN_OR_ABANDONED)
+    } else {
+        ("INDEXED BY saga_runs_created", "1")
     }
 }
 

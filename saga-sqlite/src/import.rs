@@ -62,7 +62,7 @@ fn import(connection: &Connection, runs: &[ExportedRun]) -> Result<usize, Fault>
         }
         connection.execute_batch(FOR_VIEWING)?;
     }
-    let mut new = 0;
+    let mut imported = 0;
     for run in runs {
         if let Some(description) = &run.machine {
             put_description(connection, &run.row.definition, description)?;
@@ -70,10 +70,10 @@ fn import(connection: &Connection, runs: &[ExportedRun]) -> Result<usize, Fault>
         if is_newer(connection, run)? {
             connection.prepare_cached("DELETE FROM saga_runs WHERE run = ?1")?.execute([run.row.run.to_string()])?;
             add(connection, run)?;
-            new += 1;
+            imported += 1;
         }
     }
-    Ok(new)
+    Ok(imported)
 }
 
 /// Returns whether `run` is missing from the file, or is newer than the stored copy.
@@ -82,15 +82,16 @@ fn is_newer(connection: &Connection, run: &ExportedRun) -> Result<bool, Fault> {
                WHERE run = ?1 GROUP BY run";
     let stored: Option<(i64, i64, i64)> =
         connection.prepare_cached(sql)?.query_row([run.row.run.to_string()], |row| row.try_into()).optional()?;
-    let stored = stored.map(|counts| <[i64; 3]>::from(counts).map(i64::unsigned_abs));
-    Ok(stored.is_none_or(|[length, opened, settled]| run.is_newer_than(length, opened, settled)))
+    let Some((length, opened, settled)) = stored else { return Ok(true) };
+    Ok(run.is_newer_than(length.unsigned_abs(), opened.unsigned_abs(), settled.unsigned_abs()))
 }
 
 fn add(connection: &Connection, exported: &ExportedRun) -> Result<(), Fault> {
     let row = &exported.row;
     let run = exported.row.run.to_string();
-    let mut taken = connection.prepare_cached("SELECT 1 FROM saga_runs WHERE tenant = ?1 AND key = ?2")?;
-    write_back(connection, exported.for_viewing("imported", taken.exists([&row.tenant, &row.key])?))?;
+    let mut find_key = connection.prepare_cached("SELECT 1 FROM saga_runs WHERE tenant = ?1 AND key = ?2")?;
+    let is_key_taken = find_key.exists([&row.tenant, &row.key])?;
+    write_back(connection, exported.for_viewing("imported", is_key_taken))?;
     let sql = "INSERT INTO saga_inbox (run, number, at, kind, body, by, note) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)";
     for InboxItem { number, at, body, by, note } in &exported.unread {
         let kind = if body.starts_with(br#"{"signal":"#) { "signal" } else { "imported" };

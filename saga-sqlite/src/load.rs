@@ -7,7 +7,7 @@ use crate::read::{self, ALL, for_each_run, page};
 use crate::rows::{NOTICE, REVIEW, RUN};
 use crate::write_back::execute;
 use rusqlite::{Connection, OptionalExtension, Params, Row, params};
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::Timestamp;
 use saga_store::backend::columns::FromColumns;
 use saga_store::backend::{Load, OpenReview, Rows, TypedLoad, unsupported};
 use saga_store::working::LoadedRun;
@@ -28,15 +28,19 @@ pub(crate) const USED_PREFIX: &str =
 pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Result<Rows, Fault> {
     Ok(match load.typed() {
         TypedLoad::Runs { runs, reply } => {
-            let by_id = |id: &RunId| run(connection, "r.run = ?1", [id.to_string()], || format!("the row of run {id}"));
-            reply.with(runs.iter().filter_map(|id| by_id(id).transpose()).collect::<Result<Vec<_>, _>>()?)
+            let mut found = Vec::new();
+            for id in runs {
+                found.extend(run(connection, "r.run = ?1", [id.to_string()], || format!("the row of run {id}"))?);
+            }
+            reply.with(found)
         }
         TypedLoad::RunsByKey { keys, reply } => {
-            let by_key = |(tenant, key): &(String, String)| {
+            let mut found = Vec::new();
+            for (tenant, key) in keys {
                 let subject = || format!("the key `{key}` belongs to a run whose row");
-                run(connection, "r.tenant = ?1 AND r.key = ?2", [tenant, key], subject).transpose()
-            };
-            reply.with(keys.iter().filter_map(by_key).collect::<Result<Vec<_>, _>>()?)
+                found.extend(run(connection, "r.tenant = ?1 AND r.key = ?2", [tenant, key], subject)?);
+            }
+            reply.with(found)
         }
         TypedLoad::Items { pending, ids, reply } => {
             let sql = format!(
@@ -73,8 +77,11 @@ pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Resu
             reply.with(statement.query_map([], last)?.collect::<Result<Vec<_>, _>>()?)
         }
         TypedLoad::UsedRegisterPrefixes { prefixes, reply } => {
-            let used = |prefix| page(connection, USED_PREFIX, [prefix], ALL);
-            reply.with(prefixes.iter().map(used).collect::<Result<Vec<Vec<String>>, _>>()?.concat())
+            let mut used: Vec<String> = Vec::new();
+            for prefix in prefixes {
+                used.append(&mut page(connection, USED_PREFIX, [prefix], ALL)?);
+            }
+            reply.with(used)
         }
         TypedLoad::SchedulePlan { name, reply } => {
             let mut statement = connection.prepare_cached("SELECT plan FROM saga_schedules WHERE name = ?1")?;
@@ -88,6 +95,8 @@ pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Resu
     })
 }
 
+/// Performs [`Load::DueNotices`]. The notice of a review that cannot be decoded is postponed, so that it does not stay
+/// at the front of the queue.
 fn due_notices(
     connection: &Connection,
     limit: u32,
@@ -99,7 +108,8 @@ fn due_notices(
     );
     let read = |row: &Row<'_>| {
         let stored_key = (row.get_ref(0)?.as_bytes().unwrap_or_default().to_vec(), row.get::<_, i64>(1)?);
-        Ok((stored_key, row.get::<_, u32>(ReviewRow::WIDTH + 1)?, decode(row, 0)))
+        let attempts: u32 = row.get(ReviewRow::WIDTH + 1)?;
+        Ok((stored_key, attempts, decode(row, 0)))
     };
     let rows: Vec<_> = connection.prepare_cached(&sql)?.query_map((now.0, limit), read)?.collect::<Result<_, _>>()?;
     let mut reviews = Vec::new();
@@ -126,7 +136,11 @@ fn run(
 ) -> Result<Option<LoadedRun>, Fault> {
     let sql = format!("SELECT {RUN} FROM saga_runs r WHERE {condition}");
     let found = connection.prepare_cached(&sql)?.query_row(values, |row| Ok(decode(row, 0))).optional()?;
-    Ok(found.transpose().map_err(|cause| Refused::Rejected(format!("{} cannot be read: {cause}", subject())))?)
+    match found {
+        None => Ok(None),
+        Some(Ok(run)) => Ok(Some(run)),
+        Some(Err(cause)) => Err(Refused::Rejected(format!("{} cannot be read: {cause}", subject())).into()),
+    }
 }
 
 /// Returns those of these registers that exist.

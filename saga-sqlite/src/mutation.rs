@@ -21,6 +21,7 @@ pub(crate) const NEXT_NUMBER: &str = "1 + max(
 pub(crate) const ADD_REGISTER: &str = "INSERT INTO saga_registers VALUES (?1, ?2)";
 pub(crate) const DELETE_REGISTER: &str = "DELETE FROM saga_registers WHERE name = ?1 AND value = ?2";
 
+/// Applies a mutation. Returns `false` if a swap did not find its expected value, or a batch to stop does not exist.
 pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp) -> Result<bool, Fault> {
     let execute = |sql: &str, values: &[&dyn ToSql]| execute(connection, sql, values);
     match mutation {
@@ -47,9 +48,12 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
             execute(sql, params![worker.0, to_i64(claims.taken_over), waited])?;
         }
         Mutation::PutDescriptions(rows) => {
-            rows.iter().try_for_each(|(definition, text)| put_description(connection, definition, text))?;
+            for (definition, text) in rows {
+                put_description(connection, definition, text)?;
+            }
         }
         Mutation::SwapRegister { name, expected, value } => {
+            // rusqlite requires as many values as parameters, so each statement mentions `?3`.
             let sql = match (expected, value) {
                 (None, _) => "INSERT INTO saga_registers VALUES (?1, ?3) ON CONFLICT DO NOTHING",
                 (Some(_), Some(_)) => "UPDATE saga_registers SET value = ?3 WHERE name = ?1 AND value = ?2",
@@ -72,6 +76,8 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
                 exactly_one(execute(sql, params![ended.to_string(), retired_key])?)?;
             }
         }
+        // An endless saga starts its next turn. Unconsumed signals move to the new run. An item that stays and has a
+        // deduplication ID gets the tenant and the key in `turn_of`, by which later turns find it.
         Mutation::HandOverInboxes(handovers) => {
             for Handover { ended, next, tenant, key, .. } in handovers {
                 let sql = "UPDATE saga_inbox SET run = ?2 WHERE run = ?1 AND taken IS NULL AND kind = 'signal'";
@@ -182,6 +188,7 @@ pub(crate) fn put_description(connection: &Connection, definition: &DefinitionRo
     execute(connection, sql, params![saga, version, fingerprint.to_string(), text]).map(drop)
 }
 
+/// Extends the worker's own lease and those of its runs, and returns the latter.
 pub(crate) fn renew(connection: &Connection, worker: &WorkerId, until: Timestamp) -> Result<Vec<Lease>, Fault> {
     execute(connection, "UPDATE saga_workers SET until = ?2 WHERE worker = ?1 AND gone = 0", (&worker.0, until.0))?;
     let mut statement = connection

@@ -37,9 +37,21 @@ pub(crate) fn reviews(
     let reason = filter.reason.map(|reason| reason.name());
     let tenants = access.tenants().map(json_list);
     let owners = access.owners().map(json_list);
-    let last = (after.map(|last| last.0.0), after.map(|last| last.1.to_string()), after.map(|last| last.2));
-    let values =
-        params![run, filter.saga, filter.owner, reason, filter.assignee, tenants, owners, last.0, last.1, last.2];
+    let after_opened = after.map(|(opened, ..)| opened.0);
+    let after_run = after.map(|(_, run, _)| run.to_string());
+    let after_review = after.map(|(.., review)| review);
+    let values = params![
+        run,
+        filter.saga,
+        filter.owner,
+        reason,
+        filter.assignee,
+        tenants,
+        owners,
+        after_opened,
+        after_run,
+        after_review
+    ];
     page(connection, &sql, values, paging)
 }
 
@@ -119,13 +131,13 @@ pub(crate) fn message_contents(
     messages: &[Uuid],
     max_bytes: u32,
 ) -> Result<Vec<MessageContent>, Fault> {
-    let of = |table| {
+    let select_from = |table| {
         // `substr` turns an empty blob into null.
         format!(
             "SELECT id, run, coalesce(substr(body, 1, ?2), x'') FROM {table} WHERE id IN (SELECT value FROM json_each(?1))"
         )
     };
-    let sql = format!("{} UNION ALL {}", of("saga_outbox"), of("saga_dead_letters"));
+    let sql = format!("{} UNION ALL {}", select_from("saga_outbox"), select_from("saga_dead_letters"));
     let ids = json_list(&messages.iter().map(Uuid::to_string).collect());
     page(connection, &sql, params![ids, max_bytes], ALL)
 }

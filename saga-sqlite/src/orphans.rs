@@ -22,6 +22,7 @@ const OVERDUE_RUNS: &str = "SELECT due, run FROM saga_runs INDEXED BY saga_runs_
 /// Returns the IDs of the orphans, longest due first. It skips a row whose ID is damaged, which can have no review. The
 /// view `saga_unreadable` lists such a row as quarantined.
 pub(crate) fn find(connection: &Connection, before: Timestamp, limit: usize) -> Result<Vec<RunId>, Fault> {
+    // Visit the definitions in order. This value sorts before all of them.
     let mut definition = (String::new(), -1_i64, String::new());
     let mut found: Vec<(i64, RunId)> = Vec::new();
     let mut next = connection.prepare_cached(NEXT_DEFINITION)?;
@@ -34,9 +35,16 @@ pub(crate) fn find(connection: &Connection, before: Timestamp, limit: usize) -> 
             continue;
         }
         let mut statement = connection.prepare_cached(OVERDUE_RUNS)?;
-        let read = |row: &rusqlite::Row<'_>| Ok(row.get(0).ok().zip(decode(row, 1).ok()));
-        let rows = statement.query_map(params![saga, version, fingerprint, before.0], read)?;
-        found.extend(rows.filter_map(Result::transpose).take(limit).collect::<Result<Vec<_>, _>>()?);
+        let mut rows = statement.query(params![saga, version, fingerprint, before.0])?;
+        let mut count = 0;
+        while count < limit
+            && let Some(row) = rows.next()?
+        {
+            if let (Ok(due), Ok(run)) = (row.get::<_, i64>(0), decode::<RunId>(row, 1)) {
+                found.push((due, run));
+                count += 1;
+            }
+        }
     }
     found.sort();
     found.truncate(limit);

@@ -68,7 +68,8 @@ impl Outbox for SqliteStore {
                 return Ok(Vec::new());
             }
             let work = move |connection: &_, now| take(connection, &after, limit, hold, now);
-            Ok(ReservedRow::into_messages(self.backend().write(Priority::Normal, work).await?, self).await)
+            let rows = self.backend().write(Priority::Normal, work).await?;
+            Ok(ReservedRow::into_messages(rows, self).await)
         })
     }
 
@@ -168,6 +169,8 @@ fn give_up_without_id(connection: &Connection, place: i64, now: Timestamp) -> Re
     give_up(connection, delivery, REASON, true, now)
 }
 
+/// Moves a message to the dead letters, unless a relay has taken it again since this delivery. With `holds_key`, the
+/// dead letter blocks the later messages of its key.
 fn give_up(
     connection: &Connection,
     delivery: Delivery,

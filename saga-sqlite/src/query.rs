@@ -1,4 +1,7 @@
 //! The SQL for each [`Query`].
+//!
+//! [`page`] runs a statement and decodes its rows. It logs and skips a row that cannot be decoded, so that one damaged
+//! row does not hide the others.
 
 use crate::decode::to_i64;
 use crate::fault::Fault;
@@ -10,7 +13,8 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::{Query, Rows, TypedQuery, unsupported};
 use saga_store::{DefinitionRow, Page};
 
-/// The part of the statement after its columns.
+/// Selects the schedules that are due by `?2`, and those that wait for a run which has ended or no longer exists. The
+/// caller puts the columns in front.
 const DUE_SCHEDULES: &str = "
     FROM (
         SELECT * FROM saga_schedules WHERE due <= ?2
@@ -33,6 +37,7 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             reply.with(page(connection, sql, [due_before.0], ALL)?)
         }
         TypedQuery::RecentOpenRuns { saga, from, few, reply } => {
+            // If the saga has at most `few` open runs, read them all. Otherwise read the recent runs by age.
             let sql =
                 "SELECT 1 FROM saga_runs INDEXED BY saga_runs_open WHERE saga = ?1 AND ended = 0 LIMIT 1 OFFSET ?2";
             let has_many = connection.prepare_cached(sql)?.exists(params![saga, few])?;
@@ -73,17 +78,24 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
                 "SELECT count(*) FROM saga_runs INDEXED BY saga_runs_open
                  WHERE saga = ?1 AND version = ?2 AND fingerprint <> ?3 AND ended = 0",
             )?;
-            let count = |DefinitionRow { saga, version, fingerprint }: &DefinitionRow| {
-                statement
-                    .query_row(params![saga, version, fingerprint.to_string()], |row| row.get(0).map(i64::unsigned_abs))
-            };
-            reply.with(definitions.iter().map(count).collect::<Result<Vec<_>, _>>()?)
+            let mut counts = Vec::new();
+            for DefinitionRow { saga, version, fingerprint } in definitions {
+                let count: i64 =
+                    statement.query_row(params![saga, version, fingerprint.to_string()], |row| row.get(0))?;
+                counts.push(count.unsigned_abs());
+            }
+            reply.with(counts)
         }
         TypedQuery::Journal { run, after, limit, reply } => {
             reply.with(read::journal(connection, *run, *after, *limit)?)
         }
-        TypedQuery::Journals { runs, limit, reply } => reply
-            .with(runs.iter().map(|run| read::journal(connection, *run, 0, *limit)).collect::<Result<Vec<_>, _>>()?),
+        TypedQuery::Journals { runs, limit, reply } => {
+            let mut journals = Vec::new();
+            for run in runs {
+                journals.push(read::journal(connection, *run, 0, *limit)?);
+            }
+            reply.with(journals)
+        }
         TypedQuery::LastEntries { runs, reply } => {
             let sql = format!(
                 "SELECT r.run, {ENTRY}, r.error
@@ -161,12 +173,8 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
         }
         TypedQuery::DueSchedules { sagas, at, limit, reply } => {
             let sagas = sagas.clone().map(|sagas| serde_json::Value::from(sagas).to_string());
-            reply.with(page(
-                connection,
-                &format!("SELECT {SCHEDULE} {DUE_SCHEDULES}"),
-                params![sagas, at.0],
-                Page::first(*limit),
-            )?)
+            let sql = format!("SELECT {SCHEDULE} {DUE_SCHEDULES}");
+            reply.with(page(connection, &sql, params![sagas, at.0], Page::first(*limit))?)
         }
         TypedQuery::Registers { from, limit, reply } => {
             let sql = "SELECT name, value FROM saga_registers WHERE name >= ?1 ORDER BY name";

@@ -170,8 +170,8 @@ pub(crate) fn workers(connection: &Connection, time: Timestamp) -> Result<Vec<Wo
 
 pub(crate) fn health(connection: &Connection, now: Timestamp) -> Result<Health, Fault> {
     let count = |sql: &str, values: &[&dyn rusqlite::ToSql]| -> Result<u64, Fault> {
-        let counting: i64 = connection.prepare_cached(sql)?.query_row(values, |row| row.get(0))?;
-        Ok(counting.unsigned_abs())
+        let number: i64 = connection.prepare_cached(sql)?.query_row(values, |row| row.get(0))?;
+        Ok(number.unsigned_abs())
     };
     let mut runs = Vec::with_capacity(State::ALL.len());
     for state in State::ALL {

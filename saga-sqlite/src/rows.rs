@@ -1,4 +1,7 @@
 //! The column lists, in the order that the shared decoders expect.
+//!
+//! Some expressions replace a damaged value with a default. 253402300799999999 is the last microsecond of the year
+//! 9999, the latest valid time, and 4294967295 is `u32::MAX`.
 
 /// The columns of a `RunRow`, from a table with the alias `r`. They start with those of a `LoadedRun`.
 pub(crate) const RUN: &str = "r.run, r.tenant, r.key, r.saga, r.version, r.fingerprint, r.input_digest, r.owner, \
@@ -20,7 +23,8 @@ pub(crate) const REVIEW: &str = "v.run, v.review, v.saga, iif(v.call BETWEEN 0 A
      v.reason, v.owner, v.level, v.last, v.first, v.actions, v.opened, v.requested_by, v.requested_at, \
      CASE WHEN v.settled_at IS NOT NULL THEN coalesce(v.decision, '') END, coalesce(v.settled_by, ''), v.settled_at";
 
-/// The due time and the attempts of the notice of the review `v`. Damaged values start again.
+/// The due time and the attempts of the notice of the review `v`. A damaged time is clamped to the valid range, and a
+/// damaged count becomes 0.
 pub(crate) const NOTICE: &str = "min(max(v.notify_at, 0), 253402300799999999), \
      iif(v.notify_tries BETWEEN 0 AND 4294967295, v.notify_tries, 0)";
 

@@ -67,6 +67,7 @@ fn identify_up_to(connection: &Connection, newest: u32) -> Result<u32, StoreErro
             Err(StoreError::NewerSchema { found: version, known: newest })
         }
         (APPLICATION_ID, version, _) => Ok(version),
+        // An empty file.
         (0, 0, 0) => Ok(0),
         _ => Err(StoreError::NotAStore(format!(
             "the SQLite database belongs to another application (application_id {application}, user_version {version}). If it is yours, add \
@@ -129,14 +130,17 @@ pub(crate) fn create_in_memory(
     static TEMPLATE: Mutex<Option<Connection>> = Mutex::new(None);
     let copy = |from: &Connection, to: &mut Connection| Backup::new(from, to)?.step(-1).map(drop);
     let mut template = TEMPLATE.lock().unwrap_or_else(PoisonError::into_inner);
-    let copied = if let Some(template) = &*template {
-        copy(template, empty).and_then(|()| empty.execute("UPDATE saga_migrations SET applied = ?1", [now.0]).map(drop))
-    } else {
-        // Without an ID, which the copies would share.
-        migrate_with(empty, timeouts, now, MIGRATIONS)?;
-        Connection::open_in_memory().and_then(|mut first| copy(empty, &mut first).map(|()| *template = Some(first)))
-    };
-    copied.map_err(store_error)
+    if let Some(template) = &*template {
+        copy(template, empty).map_err(store_error)?;
+        empty.execute("UPDATE saga_migrations SET applied = ?1", [now.0]).map_err(store_error)?;
+        return Ok(());
+    }
+    // Unlike `migrate`, this gives the store no ID, which all copies would share.
+    migrate_with(empty, timeouts, now, MIGRATIONS)?;
+    let mut new_template = Connection::open_in_memory().map_err(store_error)?;
+    copy(empty, &mut new_template).map_err(store_error)?;
+    *template = Some(new_template);
+    Ok(())
 }
 
 fn migrate_with(
@@ -150,6 +154,7 @@ fn migrate_with(
         return Ok(());
     }
     retry_while_busy(timeouts, || connection.execute_batch("BEGIN EXCLUSIVE"))?;
+    // Read the version again, because another process may have migrated while this one waited for the lock.
     let outcome = identify_up_to(connection, newest)
         .and_then(|version| apply(connection, version, now, migrations).map_err(store_error));
     let end = if outcome.is_ok() { "COMMIT" } else { "ROLLBACK" };
@@ -157,9 +162,12 @@ fn migrate_with(
     outcome
 }
 
+/// Applies the migrations after `version`, in an open transaction.
 fn apply(connection: &Connection, version: u32, now: Timestamp, migrations: Migrations) -> rusqlite::Result<()> {
     let application: i32 = connection.pragma_query_value(None, "application_id", |row| row.get(0))?;
-    if application == APPLICATION_ID || version_in_shared_file(connection)?.is_none() {
+    // The header of an application's file belongs to the application, so it is not changed.
+    let is_shared_file = application != APPLICATION_ID && version_in_shared_file(connection)?.is_some();
+    if !is_shared_file {
         connection.pragma_update(None, "application_id", APPLICATION_ID)?;
         connection.pragma_update(None, "user_version", u32::try_from(migrations.len()).unwrap_or(u32::MAX))?;
     }

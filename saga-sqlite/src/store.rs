@@ -82,10 +82,18 @@ impl SqliteOptions {
                 return Err(with_path(&location, schema::empty_file()));
             }
             location_warning = file_system::check_location(path).map_err(|error| with_path(&location, error))?;
-            location_warning.iter().for_each(|warning| tracing::warn!(path = %path.display(), "{warning}"));
+            if let Some(warning) = &location_warning {
+                tracing::warn!(path = %path.display(), "{warning}");
+            }
         }
-        let create = if shared { Purpose::CreateShared } else { Purpose::Create };
-        let mut connection = connect(&location, if existing { Purpose::Write } else { create }, &timeouts)?;
+        let purpose = if existing {
+            Purpose::Write
+        } else if shared {
+            Purpose::CreateShared
+        } else {
+            Purpose::Create
+        };
+        let mut connection = connect(&location, purpose, &timeouts)?;
         let database = Database::new(location.clone(), timeouts);
         let migrated = if existing {
             schema::ensure_newest(&connection)

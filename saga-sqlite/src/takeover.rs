@@ -80,7 +80,10 @@ impl Takeover {
     fn acquire(&self, database: &Path, worker: &WorkerId) {
         // The first claim of a new worker always probes.
         *guard(&self.probed_at) = None;
-        let Some(uuid) = uuid_of(&worker.0).filter(|uuid| !self.holds(*uuid)) else { return };
+        let Some(uuid) = uuid_of(&worker.0) else { return };
+        if self.holds(uuid) {
+            return;
+        }
         match WorkerLock::acquire(database, uuid) {
             Ok(lock) => keep(&self.locks, lock),
             Err(error) => {
@@ -107,7 +110,10 @@ impl Takeover {
         if !self.starts_probe() {
             return Ok(found);
         }
-        for (worker, uuid) in holders(connection)?.into_iter().filter(|(_, uuid)| !self.holds(*uuid)) {
+        for (worker, uuid) in holders(connection)? {
+            if self.holds(uuid) {
+                continue;
+            }
             let path = path_of(database, uuid);
             if probe(&path) != Verdict::Dead {
                 continue;

@@ -28,15 +28,21 @@ impl SharedUpdates {
     pub(crate) fn new(location: &Location) -> SharedUpdates {
         // Canonicalize the path, because processes may reach the database through different symbolic links.
         let database = location.path().map(|path| path.canonicalize().unwrap_or_else(|_| path.to_owned()));
-        let [news, work] =
-            ["-news", "-work"].map(|suffix| Some(SignalFile::at(with_suffix(database.as_ref()?, suffix))));
+        let news = database.as_ref().map(|database| SignalFile::at(with_suffix(database, "-news")));
+        let work = database.as_ref().map(|database| SignalFile::at(with_suffix(database, "-work")));
         SharedUpdates { local: Arc::default(), news, work }
     }
 
     /// Announces committed updates of these runs.
     pub(crate) fn publish(&self, runs: &[RunId]) {
-        if !runs.is_empty() && !self.local.notify_updated(runs, SystemTime::now()).is_empty() {
-            self.news.iter().for_each(SignalFile::signal);
+        if runs.is_empty() {
+            return;
+        }
+        let awaited = self.local.notify_updated(runs, SystemTime::now());
+        if !awaited.is_empty()
+            && let Some(news) = &self.news
+        {
+            news.signal();
         }
     }
 
@@ -59,7 +65,9 @@ impl SharedUpdates {
     /// Announces that a commit has made runs due.
     pub(crate) fn notify_due(&self) {
         self.local.notify_due();
-        self.work.iter().for_each(SignalFile::signal);
+        if let Some(work) = &self.work {
+            work.signal();
+        }
     }
 
     /// Resolves at the first notification of due runs after this call.

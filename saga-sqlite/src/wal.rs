@@ -17,7 +17,7 @@ const TRUNCATE_ABOVE: u64 = 16 << 20;
 /// The size above which operators get a warning.
 const WARN_ABOVE: u64 = 4 * TRUNCATE_ABOVE;
 
-/// The initial and the maximum pause of the writer. They are short, because the same thread renews leases.
+/// The initial pause of the writer. It and [`MAX_PAUSE`] are short, because the same thread renews leases.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 
@@ -99,7 +99,7 @@ impl Wal {
     /// Returns whether the log was truncated.
     fn truncate(&mut self, connection: &Connection, timeouts: &LockTimeouts) -> bool {
         // Do not pause for a reader that blocked the last attempt and is still there.
-        let Ok((_, length, copied)) = checkpoint(connection, "PASSIVE") else { return false };
+        let Ok(Checkpoint { length, copied, .. }) = checkpoint(connection, "PASSIVE") else { return false };
         let previously_copied = self.copied.replace(copied);
         let is_stuck = previously_copied == Some(copied) && copied < length;
         if is_stuck {
@@ -109,7 +109,7 @@ impl Wal {
         let mut done = connection.busy_timeout(ATTEMPT_TIMEOUT).map(|()| false);
         let end = Instant::now() + self.pause;
         while matches!(done, Ok(false)) && Instant::now() < end {
-            done = checkpoint(connection, "TRUNCATE").map(|(blocked, ..)| blocked == 0);
+            done = checkpoint(connection, "TRUNCATE").map(|result| !result.is_blocked);
         }
         if let Err(error) = connection.busy_timeout(timeouts.busy) {
             tracing::warn!(%error, "cannot restore SQLite's busy timeout");
@@ -118,9 +118,20 @@ impl Wal {
     }
 }
 
-/// Runs a checkpoint. Returns whether it was blocked, the number of frames in the log, and how many are checkpointed.
-fn checkpoint(connection: &Connection, mode: &str) -> rusqlite::Result<(i64, i64, i64)> {
-    connection.query_row(&format!("PRAGMA wal_checkpoint({mode})"), [], |row| row.try_into())
+/// The result of a checkpoint, which copies frames from the log to the database.
+struct Checkpoint {
+    /// Whether another connection kept it from finishing.
+    is_blocked: bool,
+    /// The number of frames in the log.
+    length: i64,
+    /// The number of those frames that are in the database.
+    copied: i64,
+}
+
+fn checkpoint(connection: &Connection, mode: &str) -> rusqlite::Result<Checkpoint> {
+    connection.query_row(&format!("PRAGMA wal_checkpoint({mode})"), [], |row| {
+        Ok(Checkpoint { is_blocked: row.get(0)?, length: row.get(1)?, copied: row.get(2)? })
+    })
 }
 
 /// Returns a warning if the log is too large. Any process that has the store open can check this.

@@ -123,8 +123,12 @@ impl Thread {
             let mut failures = Vec::new();
             let durable = self.transact(&mut batch, &mut failures);
             for (index, job) in batch.into_iter().enumerate() {
-                let job_error = failures.iter().find(|(failed, _)| *failed == index).map(|(_, error)| error.clone());
-                job.reply(durable.clone().and(job_error.map_or(Ok(()), Err)));
+                // The failure of the whole transaction takes precedence over that of a job.
+                let result = match failures.iter().find(|(failed, _)| *failed == index) {
+                    Some((_, error)) if durable.is_ok() => Err(error.clone()),
+                    _ => durable.clone(),
+                };
+                job.reply(result);
             }
             match &self.connection {
                 Some(connection) => self.log.truncate_if_large(connection, &self.database.timeouts),
@@ -141,7 +145,10 @@ impl Thread {
         failures: &mut Vec<(usize, StoreError)>,
     ) -> Result<(), StoreError> {
         let database = &self.database;
-        let connection = self.connection.take().map_or_else(|| database.connect_for_writing(), Ok)?;
+        let connection = match self.connection.take() {
+            Some(connection) => connection,
+            None => database.connect_for_writing()?,
+        };
         // Check after the commit, so that no write to a file that was already gone is acknowledged.
         let outcome =
             commit_jobs(&connection, &database.timeouts, batch, failures).and_then(|()| database.check_file());
@@ -158,6 +165,7 @@ impl Thread {
     }
 }
 
+/// Runs the jobs and commits. If one fails after changing rows, rolls back and runs them all again with savepoints.
 fn commit_jobs(
     connection: &Connection,
     timeouts: &LockTimeouts,
@@ -217,11 +225,8 @@ pub(crate) fn atomically<T>(
     let execute = |statement| connection.prepare_cached(statement)?.execute([]);
     if let Err(fault) = outcome {
         // If the transaction was rolled back automatically, report the original error and not the missing savepoint.
-        return if execute("ROLLBACK TO alone").and_then(|_| execute("RELEASE alone")).is_ok() {
-            Ok(Err(fault))
-        } else {
-            Err(fault)
-        };
+        let is_undone = execute("ROLLBACK TO alone").is_ok() && execute("RELEASE alone").is_ok();
+        return if is_undone { Ok(Err(fault)) } else { Err(fault) };
     }
     execute("RELEASE alone")?;
     Ok(outcome)
