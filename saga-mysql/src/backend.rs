@@ -130,7 +130,8 @@ impl MySqlBackend {
         let take = work!(pipeline, [time, backlog, claim] {
             claim::lock(pipeline);
             let now = statements::now(pipeline, time.injected()).await?;
-            claim::claim(pipeline, &backlog, &claim, (now, time.without_jump(now, claim.lease))).await
+            let lease_time = time.without_jump(now, claim.lease);
+            claim::claim(pipeline, &backlog, &claim, now, lease_time).await
         });
         self.sessions.transact(WorkKind::Claims, take).await
     }
@@ -246,10 +247,15 @@ impl Backend for MySqlBackend {
                     result.as_ref().err().filter(|fault| fault.is_schema_error()).and_then(Fault::server_error);
                 *self.schema_error() = missing.map(|error| error.message().to_owned());
             }
-            if let Ok((_, true)) = result {
+            if let Ok((_, made_due)) = result
+                && made_due
+            {
                 self.due.notify_waiters();
             }
-            result.map(|(output, _)| Ok(output)).or_else(|fault| fault.into_refusal().map(Err))
+            match result {
+                Ok((output, _)) => Ok(Ok(output)),
+                Err(fault) => fault.into_refusal().map(Err),
+            }
         })
     }
 

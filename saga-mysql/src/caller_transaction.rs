@@ -63,11 +63,12 @@ async fn check(store: &MySqlStore, connection: &mut MySqlConnection) -> Result<(
     }
     // Run the same query on the store's connection and on the caller's, and compare the results.
     let select = &sql!("SELECT {IDENTITY}, @@autocommit = 1");
-    let read = work!(own, [select] own.select::<(String, bool)>(select).await);
+    let read = work!(pipeline, [select] pipeline.select::<(String, bool)>(select).await);
     let expected = store.sessions().run(WorkKind::Lookups, read).await?;
     let cause = match SharedTx::of_caller(store, connection).pipeline().select::<(String, bool)>(select.clone()).await {
         Ok(found) if expected == found => return Ok(()),
-        // After a deadlock, such a connection would begin another transaction, and the check would pass.
+        // With `autocommit = 0`, the connection would silently begin another transaction after a deadlock, and
+        // `CHECK_OPEN` would pass although the earlier writes are gone.
         Ok(found) if matches!(found[..], [(_, false)]) => {
             return Err(StoreError::Unsafe("`autocommit` is 0 on your connection, but must be 1".to_owned()).into());
         }

@@ -15,6 +15,8 @@ const PARAMETERS: &str = "ssl-mode, ssl-ca, ssl-cert, ssl-key, tls-sni-servernam
     time-zone, statement-cache-capacity, enable-cleartext-plugin";
 const ALIASES: &str = "sslmode, sslca, sslcert, sslkey, timezone";
 
+const EXPECTED_URL: &str = "expected mysql://user:password@host:port/database, with special characters percent-encoded";
+
 /// The options of a [`MySqlStore`](crate::MySqlStore).
 #[derive(Clone)]
 pub struct MySqlOptions {
@@ -157,17 +159,14 @@ impl MySqlOptions {
 
 /// Parses a URL. The error never quotes it, because it may contain a password.
 fn parse(url: &str) -> Result<MySqlConnectOptions, String> {
-    const EXPECTED: &str = "expected mysql://user:password@host:port/database, with special characters percent-encoded";
-    let url = Url::parse(url).ok().filter(|url| ["mysql", "mariadb"].contains(&url.scheme()));
+    let url = Url::parse(url).map_err(|_| EXPECTED_URL)?;
+    let has_known_scheme = ["mysql", "mariadb"].contains(&url.scheme());
     // An `@` after the host means that a `/`, `?` or `#` in the password was not encoded.
-    let url = url.filter(|url| url.fragment().is_none() && !url.path().contains('@')).ok_or(EXPECTED)?;
-    for (name, _) in url.query_pairs() {
-        if !PARAMETERS.split(", ").chain(ALIASES.split(", ")).any(|known| known == name) {
-            let message = format!("the parameter `{name}` is not supported; expected one of {PARAMETERS}");
-            let is_password = url.query().is_some_and(|query| query.contains('@'));
-            return Err(if is_password { EXPECTED.to_owned() } else { message });
-        }
+    let has_unencoded_password = url.fragment().is_some() || url.path().contains('@');
+    if !has_known_scheme || has_unencoded_password {
+        return Err(EXPECTED_URL.to_owned());
     }
+    check_parameter_names(&url)?;
     let options = MySqlConnectOptions::from_url(&url).map_err(|error| error.to_string())?;
     // The application asked for TLS, but left it out of sqlx, where `ssl-mode=preferred` would then never encrypt.
     let driver_lacks_tls = cfg!(feature = "tls-no-provider") && !sqlx_core::net::tls::available();
@@ -180,14 +179,36 @@ fn parse(url: &str) -> Result<MySqlConnectOptions, String> {
     if !verifies && url.query_pairs().any(|(name, _)| name == "ssl-ca" || name == "sslca") {
         return Err("`ssl-ca` has no effect without `ssl-mode=verify_ca` or `ssl-mode=verify_identity`".to_owned());
     }
-    // sqlx has this option, but does not read it from a URL.
-    let cleartext = url.query_pairs().filter(|(name, _)| name == "enable-cleartext-plugin").last();
-    let cleartext = cleartext.map_or(Ok(false), |(_, value)| value.parse());
-    let cleartext = cleartext.map_err(|_| "`enable-cleartext-plugin` must be `true` or `false`")?;
-    if cleartext && !verifies && options.get_socket().is_none() {
+    let cleartext = wants_cleartext_plugin(&url)?;
+    let is_server_trusted = verifies || options.get_socket().is_some();
+    if cleartext && !is_server_trusted {
         let message = "`enable-cleartext-plugin` reveals the password to the server, so it needs \
                        `ssl-mode=verify_identity`, `ssl-mode=verify_ca` or `socket`";
         return Err(message.to_owned());
     }
     Ok(options.enable_cleartext_plugin(cleartext))
+}
+
+/// Fails on the first parameter that is not supported.
+fn check_parameter_names(url: &Url) -> Result<(), String> {
+    for (name, _) in url.query_pairs() {
+        let is_supported = PARAMETERS.split(", ").chain(ALIASES.split(", ")).any(|known| known == name);
+        if is_supported {
+            continue;
+        }
+        // After an unencoded `?` in the password, the rest of it looks like a parameter, and must not be quoted.
+        let may_be_password = url.query().is_some_and(|query| query.contains('@'));
+        if may_be_password {
+            return Err(EXPECTED_URL.to_owned());
+        }
+        return Err(format!("the parameter `{name}` is not supported; expected one of {PARAMETERS}"));
+    }
+    Ok(())
+}
+
+/// Returns the last value of `enable-cleartext-plugin`. sqlx has this option, but does not read it from a URL.
+fn wants_cleartext_plugin(url: &Url) -> Result<bool, String> {
+    let last = url.query_pairs().filter(|(name, _)| name == "enable-cleartext-plugin").last();
+    let Some((_, value)) = last else { return Ok(false) };
+    value.parse().map_err(|_| "`enable-cleartext-plugin` must be `true` or `false`".to_owned())
 }

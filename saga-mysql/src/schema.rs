@@ -30,10 +30,14 @@ pub(crate) fn script(version: u32) -> String {
             "INSERT INTO saga_migrations VALUES ({number}, UTC_TIMESTAMP()) ON DUPLICATE KEY UPDATE number = number;"
         )
     };
-    let migrations = (1..).zip(MIGRATIONS).skip(version as usize);
-    migrations.fold(PREAMBLE.to_owned(), |script, (number, text)| format!("{script}\n{text}\n{}\n", record(number)))
+    let mut script = PREAMBLE.to_owned();
+    for (number, text) in (1..).zip(MIGRATIONS).skip(version as usize) {
+        script.push_str(&format!("\n{text}\n{}\n", record(number)));
+    }
+    script
 }
 
+/// Splits a script into its statements, and drops its comment lines.
 fn statements(script: &str) -> Vec<String> {
     let lines: Vec<&str> = script.lines().filter(|line| !line.trim_start().starts_with("--")).collect();
     lines.join("\n").split(';').map(str::trim).filter(|text| !text.is_empty()).map(str::to_owned).collect()
@@ -110,11 +114,14 @@ pub(crate) async fn problem(pipeline: &mut Pipeline<'_>) -> Result<Option<String
     let statements = statements(&script(0));
     let created =
         statements.iter().filter_map(|text| text.strip_prefix("CREATE TABLE IF NOT EXISTS ")?.split(' ').next());
-    let problems = Vec::from_iter(created.filter_map(|table| match found.get(table).map(String::as_str) {
-        Some("InnoDB") => None,
-        Some(engine) => Some(format!("the table {table} must use InnoDB, not {engine}")),
-        None => Some(format!("the table {table} is missing, or the user has no privilege on it")),
-    }));
+    let mut problems = Vec::new();
+    for table in created {
+        match found.get(table).map(String::as_str) {
+            Some("InnoDB") => {}
+            Some(engine) => problems.push(format!("the table {table} must use InnoDB, not {engine}")),
+            None => problems.push(format!("the table {table} is missing, or the user has no privilege on it")),
+        }
+    }
     Ok(if problems.is_empty() { None } else { Some(problems.join("; ")) })
 }
 

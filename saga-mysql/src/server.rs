@@ -53,7 +53,8 @@ impl Settings {
     /// Turns off MariaDB's snapshot isolation for one statement. It would fail the caller's transaction for locking a
     /// run that has changed since the snapshot.
     pub(crate) fn statement_prefix(&self) -> &'static str {
-        self.0.get("innodb_snapshot_isolation").map_or("", |_| "SET STATEMENT innodb_snapshot_isolation = 0 FOR ")
+        let has_setting = self.0.contains_key("innodb_snapshot_isolation");
+        if has_setting { "SET STATEMENT innodb_snapshot_isolation = 0 FOR " } else { "" }
     }
 
     pub(crate) fn is_mariadb(&self) -> bool {

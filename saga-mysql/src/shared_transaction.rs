@@ -71,7 +71,10 @@ impl<'a> SharedTx<'a> {
         pipeline.flush().await.map(drop)
     }
 
-    /// Reads on one of the store's connections. A step's commit confirms the rows, but a caller may write nothing.
+    /// Reads on one of the store's connections.
+    ///
+    /// A row can be visible before a replica has it. A step always commits a write afterwards, which confirms the row.
+    /// A caller may write nothing, so its reads are confirmed here.
     async fn read(&self, work: impl Work<Rows>) -> Result<Rows, Fault> {
         match self.step {
             Some(_) => self.store.sessions().run(WorkKind::Lookups, work).await,
@@ -144,7 +147,10 @@ impl Transaction for SharedTx<'_> {
                 let runs: Vec<RunId> = pending.iter().chain(ids.iter().map(|(run, _)| run)).copied().collect();
                 let committed: Vec<RunRow> = self.query_committed(&Query::RunsById(runs)).await?.into_vec()?;
                 let mut items: Vec<(RunId, LoadedItem)> = self.load_own(load).await?.into_vec()?;
-                items.retain(|(run, item)| committed.iter().all(|row| row.run != *run || item.number > row.inbox_last));
+                items.retain(|(run, item)| {
+                    let is_committed = committed.iter().any(|row| row.run == *run && item.number <= row.inbox_last);
+                    !is_committed
+                });
                 items.extend(self.committed(load).await?.into_vec::<(RunId, LoadedItem)>()?);
                 Ok(items.into())
             }
@@ -161,7 +167,8 @@ impl Transaction for SharedTx<'_> {
     async fn query(&mut self, query: &Query) -> Result<Rows, Fault> {
         let committed = self.query_committed(query).await?;
         match query {
-            // The caller's version of a run is the newer one if the caller has sent it something.
+            // Both connections may return the same run. Keep the row with more inbox items, which is the caller's if it
+            // has sent the run something, and otherwise the committed one.
             Query::RunsById(_) => {
                 let mut rows: Vec<RunRow> = [committed.into_vec()?, self.query_own(query).await?.into_vec()?].concat();
                 rows.sort_by_key(|row| (row.run, std::cmp::Reverse(row.inbox_last)));
@@ -183,7 +190,8 @@ impl Transaction for SharedTx<'_> {
     }
 
     async fn store(&mut self, changes: Changes) -> Result<(), Fault> {
-        // After an error, a step is rolled back, but a caller may still commit.
+        // After an error, a step is rolled back, but a caller may still commit. A caller's write therefore gets a
+        // savepoint, so that a failure leaves no part of it behind.
         if self.step.is_some() {
             self.made_due |= self.locked_at.is_some_and(|now| changes.earliest_due(now).is_some());
             return self.write(changes).await;

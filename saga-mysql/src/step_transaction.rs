@@ -58,7 +58,8 @@ impl Drop for MySqlTransaction {
         }
         // This rolls the transaction back, but a running statement would keep its connection and its locks.
         self.connection.close_on_drop();
-        // Unlike a connection's number, its named lock cannot belong to another connection after a restart.
+        // So kill the connection too. Find it by the named lock that `begin` took: after a restart of the server, its
+        // number could belong to another connection.
         let store = self.store.clone();
         let xid = self.xid;
         let kill = work!(pipeline, [] match pipeline.execute(sql!("KILL IS_USED_LOCK('{xid}')")).await {
@@ -123,7 +124,8 @@ impl MySqlTransaction {
     /// Runs statements that end the transaction, and prepares the connection for its next user.
     async fn end(&mut self, statements: String) -> Result<(), Fault> {
         let limits = self.store.sessions().limits;
-        // Without its named lock, the connection is not killed. That would end a commit's wait for a replica.
+        // Release the named lock first, so that `drop` can no longer kill this connection. A `KILL` would end the
+        // commit's wait for a replica.
         let statements = format!("DO RELEASE_LOCK('{}'); {statements}", self.xid);
         limits.wait(self.connection.execute(AssertSqlSafe(statements))).await?;
         let reset = async {
@@ -186,10 +188,13 @@ impl TransactionalStore<MySqlTransaction> for MySqlStore {
     fn finish(&self, transaction: MySqlTransaction, append: Append) -> StoreFuture<'_, Result<Written, Refused>> {
         const IGNORED: &str = "the server rolled back the step's transaction, but the step did not return the error";
         Box::pin(async move {
-            transaction.commit(append).await.or_else(|fault| match fault.is_xa_error() {
-                true => Ok(Err(Refused::Rejected(format!("{IGNORED}: {}", StoreError::from(fault))))),
-                false => fault.into_refusal().map(Err),
-            })
+            match transaction.commit(append).await {
+                Ok(result) => Ok(result),
+                Err(fault) if fault.is_xa_error() => {
+                    Ok(Err(Refused::Rejected(format!("{IGNORED}: {}", StoreError::from(fault)))))
+                }
+                Err(fault) => fault.into_refusal().map(Err),
+            }
         })
     }
 }

@@ -81,7 +81,9 @@ impl MySqlOptions {
         {
             return Err(StoreError::Unsafe(problem));
         }
-        settings.warnings(self.storage).iter().for_each(|warning| tracing::warn!("{warning}"));
+        for warning in settings.warnings(self.storage) {
+            tracing::warn!("{warning}");
+        }
         sessions.limits.packet = settings.max_allowed_packet();
         sessions.has_transaction_timeout = settings.is_mariadb();
         sessions.scope.prefix = settings.statement_prefix();

@@ -33,6 +33,9 @@ pub(crate) struct Scope {
 }
 
 /// Creates a [`Sql`] from a format string, and one [`Param`] for each `?`. Use `{NAME}` only for constants.
+///
+/// A parameter can be another [`Sql`], whose text and values are then inserted. For example,
+/// `sql!("DELETE FROM saga_blobs WHERE ?", sql!("run = ?", run))` is one statement with one value.
 macro_rules! sql {
     ($text:literal $(, $param:expr)* $(,)?) => {
         $crate::connection::Sql::new(&format!($text), &[$(&$param),*])
@@ -52,7 +55,9 @@ impl Sql {
         let mut params = params.iter();
         for part in template.split('?') {
             sql.text.push_str(part);
-            params.next().into_iter().for_each(|param| param.add_to(&mut sql));
+            if let Some(param) = params.next() {
+                param.add_to(&mut sql);
+            }
         }
         sql
     }
@@ -68,10 +73,14 @@ impl Sql {
     pub(crate) fn join(items: impl IntoIterator<Item = impl Param>, separator: &str, empty: &str) -> Sql {
         let mut sql = Sql::default();
         for item in items {
-            sql.text.push_str(if sql.text.is_empty() { "" } else { separator });
+            if !sql.text.is_empty() {
+                sql.text.push_str(separator);
+            }
             item.add_to(&mut sql);
         }
-        sql.text.push_str(if sql.text.is_empty() { empty } else { "" });
+        if sql.text.is_empty() {
+            sql.text.push_str(empty);
+        }
         sql
     }
 
@@ -95,7 +104,9 @@ impl Sql {
                 Some(Value::Bytes(length)) => {
                     let digits = |byte: &u8| [DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]];
                     out.extend(b"x'");
-                    bytes.by_ref().take(*length).for_each(|byte| out.extend(digits(byte)));
+                    for byte in bytes.by_ref().take(*length) {
+                        out.extend(digits(byte));
+                    }
                     out.push(b'\'');
                 }
             }
@@ -104,16 +115,23 @@ impl Sql {
 
     /// Returns a prepared statement, adapted to `scope` if there is one.
     pub(super) fn prepared(&self, scope: Option<&Scope>) -> sqlx::query::Query<'static, MySql, MySqlArguments> {
-        let adapt = |Scope { database, prefix }: &Scope| {
-            (*prefix).to_owned() + &self.text.replace(" saga_", &format!(" `{}`.saga_", database.replace('`', "``")))
+        let text = match scope {
+            Some(Scope { database, prefix }) => {
+                let qualified = format!(" `{}`.saga_", database.replace('`', "``"));
+                format!("{prefix}{}", self.text.replace(" saga_", &qualified))
+            }
+            None => self.text.clone(),
         };
-        let query = sqlx::query(AssertSqlSafe(scope.map_or_else(|| self.text.clone(), adapt)));
+        let mut query = sqlx::query(AssertSqlSafe(text));
         let mut bytes = self.bytes.as_slice();
-        self.values.iter().fold(query, |query, value| match value {
-            Value::Null => query.bind(None::<i64>),
-            Value::Integer(number) => query.bind(*number),
-            Value::Bytes(length) => query.bind(bytes.split_off(..*length)),
-        })
+        for value in &self.values {
+            query = match value {
+                Value::Null => query.bind(None::<i64>),
+                Value::Integer(number) => query.bind(*number),
+                Value::Bytes(length) => query.bind(bytes.split_off(..*length)),
+            };
+        }
+        query
     }
 }
 
@@ -126,7 +144,10 @@ impl<T: ToColumns + Sync> Param for T {
     fn add_to(&self, sql: &mut Sql) {
         let before = sql.values.len();
         self.write(sql);
-        (before..sql.values.len()).for_each(|index| sql.text.push_str(if index == before { "?" } else { ",?" }));
+        // Add one placeholder for each column that was written.
+        for index in before..sql.values.len() {
+            sql.text.push_str(if index == before { "?" } else { ",?" });
+        }
     }
 }
 

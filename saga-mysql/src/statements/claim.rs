@@ -1,4 +1,7 @@
 //! Claims: leases due runs to a worker. No statement reads an ended run.
+//!
+//! A run's *position* is its due time and its ID. The [`Backlog`] chooses the runs through [`Queues`]: it scans them
+//! first, and then leases a *share* of each queue.
 
 use super::changes::push_reviews;
 use super::filter::{any_definition, is_definition};
@@ -34,7 +37,8 @@ pub(crate) async fn claim(
     pipeline: &mut Pipeline<'_>,
     backlog: &Backlog,
     claim: &Claim,
-    (now, lease_time): (Timestamp, Timestamp),
+    now: Timestamp,
+    lease_time: Timestamp,
 ) -> Result<Vec<Claimed>, Fault> {
     let is_due = sql!("due <= ? AND (worker IS NULL OR worker <> ? AND due <= ?)", now, claim.worker, lease_time);
     backlog.claim(&mut Due { pipeline, claim, is_due, now }, claim, now).await
@@ -53,8 +57,9 @@ fn lossy(text: Vec<u8>) -> String {
     String::from_utf8_lossy(&text).into_owned()
 }
 
-/// Compares a run's position with `operator`, which is `<` or `>`, or for equality. The servers use no index range for
-/// a comparison of rows.
+/// Returns a condition for the runs up to a position if `operator` is `<`, or from it if `operator` is `>`. Both
+/// include the position. The columns are compared one by one, because the servers use no index range for
+/// `(due, run) >= (?, ?)`.
 fn compare(operator: &str, (due, run): Position) -> Sql {
     sql!("(due {operator} ? OR due = ? AND run {operator}= ?)", due, due, run)
 }
@@ -98,8 +103,11 @@ impl Queues for Due<'_, '_> {
         let found = self.pipeline.fetch_each(shares.iter().map(select).collect()).await?;
         let found: Vec<Vec<Position>> = found.iter().map(|rows| all(rows)).collect::<Result<_, _>>()?;
         let mut claimed = self.lease_unlocked(found.iter().flatten().map(|(_, run)| *run).collect()).await?;
-        let mut taken = |position: Position| (position, claimed.remove(&position.1));
-        Ok(found.into_iter().map(|positions| positions.into_iter().map(&mut taken).collect()).collect())
+        let mut taken = Vec::new();
+        for positions in found {
+            taken.push(positions.into_iter().map(|(due, run)| ((due, run), claimed.remove(&run))).collect());
+        }
+        Ok(taken)
     }
 
     async fn leased(&mut self) -> Result<HashMap<String, usize>, Fault> {
@@ -132,7 +140,9 @@ impl Due<'_, '_> {
         pipeline.push(sql!("UPDATE {BY_ID} SET ? WHERE run IN (?)", lease, list(&locked)));
         for (run, stored) in locked.into_iter().zip(rows) {
             match RunRow::from_row(&stored) {
-                Ok(row) => drop(claimed.insert(run, claim.grant(row, *now))),
+                Ok(row) => {
+                    claimed.insert(run, claim.grant(row, *now));
+                }
                 Err(cause) => quarantine(pipeline, run, &unreadable_row(cause), *now).await?,
             }
         }

@@ -10,14 +10,20 @@ use saga_core::store::backend::{Load, TypedLoad, unsupported};
 
 pub(super) fn statements(load: &Load, now: Timestamp) -> Result<Select, Fault> {
     Ok(match load.typed() {
-        TypedLoad::RunsByKey { keys, reply } => strict(
-            reply,
-            keys.chunk_by(|one, other| one.0 == other.0).map(|keys| {
-                let tenant = &keys[0].0;
-                let keys = list(keys.iter().map(|(_, key)| key));
-                sql!("SELECT * FROM saga_runs FORCE INDEX (by_key) WHERE tenant = ? AND run_key IN (?)", tenant, keys)
-            }),
-        ),
+        TypedLoad::RunsByKey { keys, reply } => {
+            // One statement for each sequence of keys that have the same tenant.
+            let mut selects = Vec::new();
+            for same_tenant in keys.chunk_by(|(tenant, _), (next_tenant, _)| tenant == next_tenant) {
+                let (tenant, _) = &same_tenant[0];
+                let keys = list(same_tenant.iter().map(|(_, key)| key));
+                selects.push(sql!(
+                    "SELECT * FROM saga_runs FORCE INDEX (by_key) WHERE tenant = ? AND run_key IN (?)",
+                    tenant,
+                    keys
+                ));
+            }
+            strict(reply, selects)
+        }
         TypedLoad::Items { pending, ids, reply } => {
             const COLUMNS: &str = "r.run, i.number, i.at, i.kind, i.name, i.once, i.taken";
             const JOIN: &str = "FROM saga_runs r STRAIGHT_JOIN saga_inbox i ON i.run = r.run";
@@ -47,7 +53,7 @@ pub(super) fn statements(load: &Load, now: Timestamp) -> Result<Select, Fault> {
         }
         // Before the first record, the row has the number 0 and an empty hash.
         TypedLoad::AuditEnd { reply } => strict(reply, [sql!("SELECT number, hash FROM saga_audit_end FOR UPDATE")]),
-        // No UTF-8 text contains the byte 0xff.
+        // No UTF-8 text contains the byte 0xff, so the range holds exactly the names that start with the prefix.
         TypedLoad::UsedRegisterPrefixes { prefixes, reply } => strict(
             reply,
             prefixes.iter().map(|text| {

@@ -16,7 +16,7 @@ type Key = Vec<u8>;
 /// The columns that a message keeps as a dead letter, after its ID, key and number.
 const CONTENT: &str = "topic, body, written, run, attempts";
 
-/// The number of keys that one statement of [`take`] looks at.
+/// The number of keys that one statement of [`available`] looks at.
 const KEYS_PER_PAGE: usize = 256;
 
 /// Selects an `UndeliveredRow`, and whether a relay is sending it: from dead letters, and from messages that failed.
@@ -41,8 +41,10 @@ async fn release_keys(pipeline: &mut Pipeline<'_>, gone: Vec<(Key, u64)>) -> Res
         AND (SELECT 1 FROM saga_dead_letters d WHERE d.message_key = k.message_key AND holds_key = 1 LIMIT 1) IS NULL
         FOR UPDATE SKIP LOCKED";
     let locked = pipeline.fetch_each(gone.iter().map(|(key, number)| sql!("{LOCK}", key, number)).collect()).await?;
-    for ((key, _), _) in gone.iter().zip(locked).filter(|(_, rows)| !rows.is_empty()) {
-        pipeline.push(sql!("DELETE FROM saga_outbox_keys WHERE message_key = ?", key));
+    for ((key, _), counter) in gone.iter().zip(locked) {
+        if !counter.is_empty() {
+            pipeline.push(sql!("DELETE FROM saga_outbox_keys WHERE message_key = ?", key));
+        }
     }
     Ok(())
 }
@@ -79,6 +81,7 @@ pub(crate) async fn available(
             );
             let page: Vec<(Key, Uuid, bool)> = pipeline.select(sql).await?;
             found.extend(page.iter().filter(|(.., is_free)| *is_free).map(|(_, id, _)| *id));
+            // A page that is not full is the last one.
             let Some((last, ..)) = page.get(KEYS_PER_PAGE - 1) else { break };
             keys = sql!("? AND message_key > ?", half, last);
         }
@@ -105,6 +108,7 @@ pub(crate) async fn take(
     let held = list(&locked_ids);
     let hold = sql!("held_until = ?, attempts = attempts + 1", until);
     pipeline.push(sql!("UPDATE saga_outbox FORCE INDEX (PRIMARY) SET ? WHERE id IN (?)", hold, held));
+    // Return the messages in the order of `ids`.
     let mut rows = Vec::from_iter(locked_ids.into_iter().zip(all(&locked)?));
     rows.sort_by_key(|(locked, _)| ids.iter().position(|id| id == locked));
     Ok(rows.into_iter().map(|(_, row)| row).collect())
@@ -121,10 +125,14 @@ async fn lock(pipeline: &mut Pipeline<'_>, attempts: &[(Uuid, u32)]) -> Result<V
 /// Deletes messages, each unless another relay has taken it since the given attempt.
 pub(crate) async fn delete(pipeline: &mut Pipeline<'_>, attempts: &[(Uuid, u32)]) -> Result<(), Fault> {
     let (ids, gone): (Vec<Uuid>, _) = lock(pipeline, attempts).await?.into_iter().unzip();
-    ids.iter().for_each(|id| pipeline.push(sql!("DELETE FROM saga_outbox WHERE id = ?", id)));
+    for id in ids {
+        pipeline.push(sql!("DELETE FROM saga_outbox WHERE id = ?", id));
+    }
     release_keys(pipeline, gone).await
 }
 
+/// Records a failed delivery: holds the message until its retry, or moves it to the dead letters. Does nothing if
+/// another relay has taken the message since.
 pub(crate) async fn fail(
     pipeline: &mut Pipeline<'_>,
     Delivery { message, attempt }: Delivery,
@@ -150,6 +158,8 @@ pub(crate) async fn fail(
     Ok(())
 }
 
+/// Moves a dead letter back to the outbox. With `keep_number` it keeps its place among the messages of its key, and
+/// otherwise it goes last.
 pub(super) async fn requeue(pipeline: &mut Pipeline<'_>, id: Uuid, keep_number: bool) -> Result<(), Fault> {
     for key in pipeline.select::<Key>(sql!("SELECT message_key FROM saga_dead_letters WHERE id = ?", id)).await? {
         let number = if keep_number { sql!("number") } else { next_number(pipeline, key) };

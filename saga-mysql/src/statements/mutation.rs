@@ -7,6 +7,8 @@ use saga_core::store::backend::{Handover, Mutation, NoticeSchedule, unsupported}
 use saga_core::{RunId, Timestamp};
 
 /// Applies a mutation in an open transaction. Its statements may still be queued when this returns.
+///
+/// Returns `false` if a swap did not find its expected value, or a batch to stop does not exist.
 pub(super) async fn apply(pipeline: &mut Pipeline<'_>, mutation: &Mutation, now: Timestamp) -> Result<bool, Fault> {
     match mutation {
         Mutation::SwapRegister { name, expected, value } => {
@@ -18,7 +20,10 @@ pub(super) async fn apply(pipeline: &mut Pipeline<'_>, mutation: &Mutation, now:
             // Send the queued statements first, so that a duplicate key can only come from the swap.
             pipeline.flush().await?;
             let swapped = pipeline.execute(swap).await;
-            return if swapped.as_ref().is_err_and(Fault::is_duplicate) { Ok(false) } else { swapped };
+            return match swapped {
+                Err(fault) if fault.is_duplicate() => Ok(false),
+                swapped => swapped,
+            };
         }
         Mutation::StopBatch { batch, by, at } => {
             let stopped = sql!("stopped_by = COALESCE(stopped_by, ?), stopped_at = COALESCE(stopped_at, ?)", by, at);
@@ -97,6 +102,9 @@ pub(super) async fn apply(pipeline: &mut Pipeline<'_>, mutation: &Mutation, now:
 }
 
 /// Deletes rows run by run, because `DELETE` takes no index hint and would wait for every locked row that it scans.
+///
+/// A turn of an endless saga can hold consumed inbox items whose deduplication IDs later turns still need. If the run
+/// has an *heir*, these items move to that run.
 async fn delete_runs(pipeline: &mut Pipeline<'_>, runs: &[(RunId, Option<RunId>)]) -> Result<(), Fault> {
     const FORGET: &str = "UPDATE saga_runs r JOIN saga_inbox i FORCE INDEX (by_turn)
         ON i.turn_key = r.run_key AND i.turn_tenant = r.tenant SET i.turn_key = NULL, i.turn_tenant = NULL";

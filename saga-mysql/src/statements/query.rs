@@ -1,4 +1,7 @@
 //! The SQL for each [`Query`].
+//!
+//! [`strict`] fails if a row cannot be decoded. [`lenient`] logs and skips such a row, so that one damaged row does not
+//! hide the others.
 
 use super::filter::{self, any_definition, is_definition};
 use super::messages::UNDELIVERED;
@@ -30,7 +33,8 @@ pub(super) async fn run(pipeline: &mut Pipeline<'_>, query: &Query, now: Timesta
             let sql = sql!("{RUNS} FORCE INDEX ({index}) WHERE ended = 0 AND saga = ? AND created >= ?", saga, from);
             lenient(reply, sql).fetch(pipeline).await?
         }
-        // Without the index, each state would need its own scan of the table.
+        // Stop counting early only if the index `by_state` exists. Without it, each state would need its own scan of
+        // the table.
         TypedQuery::RunCounts { query, reply }
             if let Some(most) = query.count_ended_up_to
                 && !pipeline.fetch(sql!("{STATE_INDEX}")).await?.is_empty() =>
@@ -54,11 +58,12 @@ fn bounded_counts(query: &RunQuery, most: u64) -> Sql {
     Sql::join(State::ALL.into_iter().filter(|state| requested.contains(state)).map(count), " UNION ALL ", "")
 }
 
-/// The server adds the offset and the limit, and the sum must not overflow.
+/// Adds `LIMIT` and `OFFSET`. The offset is capped, because the server adds the two, and the sum must not overflow.
 fn paged(sql: Sql, page: &Page) -> Sql {
     sql!("? LIMIT ? OFFSET ?", sql, page.limit, page.skip.min(u64::MAX / 4))
 }
 
+/// Returns the statements and the decoder of a query that needs no earlier result.
 fn statements(query: &Query, now: Timestamp) -> Result<Select, Fault> {
     Ok(match query.typed() {
         TypedQuery::RunsById { runs, reply } => lenient(reply, sql!("{RUNS} WHERE run IN (?)", list(runs))),
@@ -80,9 +85,10 @@ fn statements(query: &Query, now: Timestamp) -> Result<Select, Fault> {
         TypedQuery::EndedRuns { runs, reply } => {
             let sql =
                 sql!("SELECT run FROM saga_runs FORCE INDEX (PRIMARY) WHERE run IN (?) AND NOT ended", list(runs));
+            // The statement selects the open runs, so that a run which no longer exists counts as ended.
             let runs = runs.to_vec();
-            let others = move |open: HashSet<RunId>| reply.with(runs.into_iter().filter(|run| !open.contains(run)));
-            Select(vec![sql], Box::new(|open| Ok(others(HashSet::from_iter(all(open)?)))))
+            let not_open = move |open: HashSet<RunId>| reply.with(runs.into_iter().filter(|run| !open.contains(run)));
+            Select(vec![sql], Box::new(|open| Ok(not_open(HashSet::from_iter(all(open)?)))))
         }
         TypedQuery::RunIds { range: ids, reply } => {
             strict(reply, [sql!("SELECT run FROM saga_runs WHERE run BETWEEN ? AND ?", ids.start(), ids.end())])
@@ -111,9 +117,9 @@ fn statements(query: &Query, now: Timestamp) -> Result<Select, Fault> {
         }
         TypedQuery::OtherFingerprints { definitions, reply } => strict(
             reply,
-            definitions.iter().map(|own| {
-                let version = sql!("saga = ? AND version = ?", own.saga, own.version);
-                sql!("SELECT COUNT(*) {OPEN} AND ? AND fingerprint <> ?", version, own.fingerprint)
+            definitions.iter().map(|definition| {
+                let version = sql!("saga = ? AND version = ?", definition.saga, definition.version);
+                sql!("SELECT COUNT(*) {OPEN} AND ? AND fingerprint <> ?", version, definition.fingerprint)
             }),
         ),
         TypedQuery::Journal { run, after, limit, reply } => {
@@ -201,7 +207,7 @@ fn statements(query: &Query, now: Timestamp) -> Result<Select, Fault> {
             lenient(reply, paged(sql!("SELECT * FROM ({both}) m ORDER BY at IS NULL, at, written, id"), page))
         }
         TypedQuery::UndeliveredMessage { id, reply } => {
-            strict(reply, UNDELIVERED.map(|all| sql!("{all} AND id = ?", id)))
+            strict(reply, UNDELIVERED.map(|select| sql!("{select} AND id = ?", id)))
         }
         TypedQuery::MessageContents { messages, max_bytes, reply } => {
             let from =
@@ -230,6 +236,7 @@ async fn served(pipeline: &mut Pipeline<'_>, time: Timestamp) -> Result<HashSet<
     Ok(workers::live_after(pipeline, time).await?.into_iter().flat_map(|worker| worker.definitions).collect())
 }
 
+/// Returns up to `limit` *orphans*: runs that were due by `before`, and whose definition no worker has had since.
 pub(crate) async fn orphans(pipeline: &mut Pipeline<'_>, before: Timestamp, limit: u32) -> Result<Vec<RunId>, Fault> {
     const GROUP: &str = "saga, version, fingerprint";
     let due =

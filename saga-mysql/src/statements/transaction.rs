@@ -51,14 +51,20 @@ impl Transaction for Tx<'_, '_> {
         // The same request reads the time at which the locks were granted.
         let lock = sql!("SELECT * FROM saga_runs FORCE INDEX (PRIMARY) WHERE run IN (?) FOR UPDATE", list(runs));
         // It also checks for a key policy, under which the keys of new runs must be looked up after all.
-        let is_optimistic = match self.expects_new_keys {
-            true => sql!("NOT EXISTS (SELECT 1 FROM saga_registers WHERE name = ?)", KEY_POLICY_REGISTER),
-            false => sql!("0"),
+        let may_skip_key_lookup = if self.expects_new_keys {
+            sql!("NOT EXISTS (SELECT 1 FROM saga_registers WHERE name = ?)", KEY_POLICY_REGISTER)
+        } else {
+            sql!("0")
         };
-        let results = self.pipeline.fetch_each(vec![lock, sql!("SELECT {NOW}, ? {ON_PRIMARY}", is_optimistic)]).await?;
-        self.expects_new_keys = matches!(all::<(Timestamp, bool)>(&results[1])?[..], [(_, true)]);
-        self.now = Some(self.injected.unwrap_or(primary_time(&results[1])?));
-        Ok(reply.with(all(&results[0])?))
+        let results =
+            self.pipeline.fetch_each(vec![lock, sql!("SELECT {NOW}, ? {ON_PRIMARY}", may_skip_key_lookup)]).await?;
+        let locked_runs = &results[0];
+        let status = &results[1];
+        self.expects_new_keys = matches!(all::<(Timestamp, bool)>(status)?[..], [(_, true)]);
+        // This fails on a replica, even if the clock is injected.
+        let server_time = primary_time(status)?;
+        self.now = Some(self.injected.unwrap_or(server_time));
+        Ok(reply.with(all(locked_runs)?))
     }
 
     async fn query(&mut self, query: &Query) -> Result<Rows, Fault> {

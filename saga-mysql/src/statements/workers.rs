@@ -57,8 +57,8 @@ pub(crate) async fn renew(pipeline: &mut Pipeline<'_>, id: &WorkerId, until: Tim
     Ok(leases(pipeline, id).await?.iter().map(|(lease, _)| lease.run).collect())
 }
 
-/// Extends the worker's leases of these runs, and returns the runs that are locked. With `waits`, it returns all of
-/// them if one stays locked until the lock timeout.
+/// Extends the worker's leases of these runs, and returns those that it could not renew because another transaction
+/// locks them. With `waits`, it waits for the locks, and renews none if one stays locked until the lock timeout.
 pub(crate) async fn renew_runs(
     pipeline: &mut Pipeline<'_>,
     worker: &WorkerId,
