@@ -1,4 +1,8 @@
 //! The SQL of the table of barrier rows. The engine's `authoring::barrier` has the rules.
+//!
+//! A step on the application's own connection commits a *barrier row* together with its writes. The row records whether
+//! the step's effect is absent, applied or undone, so that a repeated step or undo does not run again. A row is *in
+//! doubt* if a transaction has committed its lock on the row without recording a state.
 
 use crate::driver::{Execute, Statement};
 use crate::error::Error;
@@ -26,9 +30,10 @@ const SERIALIZE_INSTALLS: &str = "SELECT pg_advisory_xact_lock(hashtext('saga_ba
 pub const DURABLE_COMMIT: &str =
     "CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END";
 
-/// A worker that hangs or loses its network must not keep its locks, so the attempt's time limits each statement and
-/// each pause. `$1` is that time in milliseconds, and a stricter limit of the application stays. The commit must be
-/// durable, because the journal will record it.
+/// Sets the timeouts of a step's transaction, and makes its commit durable, because the journal will record it.
+///
+/// A worker that hangs or loses its network must not keep its locks. The time that the attempt has left, `$1`
+/// milliseconds, therefore limits each statement and each pause. A stricter limit of the application stays.
 static SETTINGS: LazyLock<String> = LazyLock::new(|| {
     format!(
         "
@@ -38,6 +43,8 @@ static SETTINGS: LazyLock<String> = LazyLock::new(|| {
     )
 });
 
+/// Locks the row and returns it, creating it if it is missing.
+///
 /// Waits for any open transaction that has written the row. It always writes, so it never trusts an old snapshot: above
 /// `READ COMMITTED`, a concurrent commit makes it fail. For the same reason, it fails on a standby.
 ///
@@ -50,7 +57,7 @@ const LOCK: &str = "
     SET epoch = greatest(b.epoch, excluded.epoch), writer = coalesce(b.writer, excluded.writer), at = clock_timestamp()
     RETURNING json_build_array(state, epoch, encode(output, 'base64'), is_encoded, writer <> txid_current())::text AS value";
 
-/// Finds the row only in the transaction that has locked it.
+/// Stores the new state. It finds the row only in the transaction that has locked it.
 const RECORD: &str = "
     UPDATE saga_barriers SET state = $3, output = decode($4, 'base64'), is_encoded = $5::boolean, writer = NULL
     WHERE run = $1::uuid AND key = $2 AND writer = txid_current() RETURNING state AS value";
@@ -93,6 +100,7 @@ fn for_row(sql: &str, request: &BarrierRequest) -> Statement {
     Statement::new(sql).bind(request.run.0).bind(escape(&request.effect_key))
 }
 
+/// Prepares a step's transaction: sets its timeouts, locks the barrier row, and sets the savepoint for [`has_ended`].
 pub(crate) async fn lock(transaction: &mut dyn Execute, request: &BarrierRequest) -> Result<BarrierRow, Error> {
     const EXPECTED: &str = "a row of `saga_barriers`";
     // Zero would turn the limits off.
