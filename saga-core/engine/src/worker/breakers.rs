@@ -43,8 +43,8 @@ pub(super) async fn breaker_loop(shared: Arc<Shared>, local: Arc<LocalBreaker>) 
         let outage = local.outage();
         let trigger = outage.as_ref().and_then(|outage| outage.failure(shared.clock.now()));
         gauge.set(usize::from(trigger.is_some()));
-        // The pair is the previous and the current state: `was_open` is read after it has been replaced.
-        match (std::mem::replace(&mut was_open, outage.is_some()), was_open) {
+        let is_open = outage.is_some();
+        match (was_open, is_open) {
             (false, true) => {
                 let code = trigger.and_then(|trigger| trigger.code.as_deref());
                 warn!(breaker, code, "a circuit breaker has opened: its calls wait");
@@ -52,6 +52,7 @@ pub(super) async fn breaker_loop(shared: Arc<Shared>, local: Arc<LocalBreaker>) 
             (true, false) => info!(breaker, "a circuit breaker has closed"),
             _ => {}
         }
+        was_open = is_open;
         tokio::time::sleep(DEBOUNCE).await;
         let pause = next.map(|next| next.since(shared.clock.now()));
         tokio::select! {

@@ -54,6 +54,11 @@ struct Rota {
 }
 
 impl Rota {
+    fn record(&mut self, has_found_runs: bool) {
+        self.misses = if has_found_runs { 0 } else { self.misses.saturating_add(1) };
+    }
+
+    /// Returns whether the worker answers the store's announcements. An idle worker draws lots for each turn.
     fn is_on_call(&mut self, shared: &Shared) -> bool {
         let peers = shared.peers.load(Ordering::Relaxed) as f64;
         let now = Instant::now();
@@ -75,7 +80,7 @@ impl Rota {
 pub(crate) async fn claim_loop(worker: Worker) {
     let shared = &worker.shared;
     let mut clocks = ClockMonitor::new();
-    let mut claims = Claims { worker: &worker, after: String::new(), is_behind: false };
+    let mut claims = Claims::new(&worker);
     let mut wakeups = WakeupPacer::default();
     let mut rota = Rota::default();
     let mut was_woken = false;
@@ -91,21 +96,26 @@ pub(crate) async fn claim_loop(worker: Worker) {
         let changed = shared.store.changed();
         // Claims do not acquire their slots in advance. A run that is started on this worker meanwhile would find none.
         let open = shared.slots.open();
-        let taken = match (shared.can_renew(), open) {
-            (false, _) => None,
-            (true, 0) => claims.fill_reserve().await,
-            (true, open) => Some(claims.fill_open(open).await),
+        // `None` means that no claim was made. A claim that found no run yields `Some(Taken::Nothing)`.
+        let taken = if !shared.can_renew() {
+            None
+        } else if open == 0 {
+            claims.fill_reserve().await
+        } else {
+            Some(claims.fill_open(open).await)
         };
-        // `taken` is `None` if no claim was made, and `Some(Taken::None)` if a claim found no run.
-        match taken {
-            // Without further claims, nothing would show that the store has recovered.
-            None => shared.vitals.forget_error(Request::Claim),
+        let has_claimed = taken.is_some();
+        if has_claimed {
+            let has_found_runs = taken != Some(Taken::Nothing);
             // An empty claim counts as a miss only if an announcement of the store caused it.
-            Some(taken) if std::mem::take(&mut was_woken) || taken != Taken::None => {
-                wakeups.record(taken != Taken::None);
-                rota.misses = if taken == Taken::None { rota.misses.saturating_add(1) } else { 0 };
+            if was_woken || has_found_runs {
+                wakeups.record(has_found_runs);
+                rota.record(has_found_runs);
             }
-            Some(_) => {}
+            was_woken = false;
+        } else {
+            // Without further claims, nothing would show that the store has recovered.
+            shared.vitals.forget_error(Request::Claim);
         }
         // The claim got all that it asked for, so more runs may be due. Claim again without waiting for the next poll.
         if taken == Some(Taken::All) {
@@ -115,38 +125,41 @@ pub(crate) async fn claim_loop(worker: Worker) {
             }
             continue;
         }
-        // Jitter keeps the workers of one store from polling in lockstep.
-        let poll = if shared.profile.polls_store {
-            let poll = shared.settings.poll.mul_f64(0.75 + 0.5 * shared.random.jitter());
-            shared.paused_time.adjust(poll, shared.clock.now())
-        } else {
-            LONGEST
-        };
+        let poll = time_to_next_poll(shared);
         tokio::select! {
             biased;
             () = shared.paused_time.sleep(poll) => {}
-            () = shared.slots.freed.notified(), if open == 0 || taken.is_none() => {}
-            () = shared.due.notified(), if taken.is_some() => {}
-            () = shared.paused_time.due_changed(), if taken.is_some() && shared.profile.polls_store => {}
-            () = wakeups.pace(changed), if taken.is_some() && rota.is_on_call(shared) => was_woken = true,
+            () = shared.slots.freed.notified(), if open == 0 || !has_claimed => {}
+            () = shared.due.notified(), if has_claimed => {}
+            () = shared.paused_time.due_changed(), if has_claimed && shared.profile.polls_store => {}
+            () = wakeups.pace(changed), if has_claimed && rota.is_on_call(shared) => was_woken = true,
             () = shared.stop_requested() => {}
         }
     }
+}
+
+fn time_to_next_poll(shared: &Shared) -> Duration {
+    if !shared.profile.polls_store {
+        return LONGEST;
+    }
+    // Jitter keeps the workers of one store from polling in lockstep.
+    let poll = shared.settings.poll.mul_f64(0.75 + 0.5 * shared.random.jitter());
+    shared.paused_time.adjust(poll, shared.clock.now())
 }
 
 /// Makes one claim now, besides those of the loop.
 pub(super) async fn claim_once(worker: &Worker) {
     let open = worker.shared.slots.open();
     if worker.shared.can_renew() && open > 0 {
-        Claims { worker, after: String::new(), is_behind: false }.fill_open(open).await;
+        Claims::new(worker).fill_open(open).await;
     }
 }
 
 /// How many of the requested runs a claim got.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Taken {
-    None,
-    Some,
+    Nothing,
+    Part,
     All,
 }
 
@@ -158,7 +171,11 @@ struct Claims<'a> {
     is_behind: bool,
 }
 
-impl Claims<'_> {
+impl<'a> Claims<'a> {
+    fn new(worker: &'a Worker) -> Self {
+        Claims { worker, after: String::new(), is_behind: false }
+    }
+
     fn definitions(&self) -> Vec<DefinitionRow> {
         let shared = &self.worker.shared;
         shared.registry.rows().into_iter().filter(|row| !shared.paused.has(row)).collect()
@@ -197,7 +214,7 @@ impl Claims<'_> {
         // Taken before the check, so that a stop either is seen here or waits for the claim.
         let pending = shared.leases.expect_claim();
         if shared.is_stopping() {
-            return Taken::None;
+            return Taken::Nothing;
         }
         let requested_at = Instant::now();
         let claim = Claim {
@@ -216,9 +233,9 @@ impl Claims<'_> {
             Vec::new()
         });
         self.is_behind = claimed.iter().any(|claimed| claimed.due.plus(MAX_DELAY) < claimed.at);
-        let Some(last) = last_served(&claimed) else { return Taken::None };
+        let Some(last) = last_served(&claimed) else { return Taken::Nothing };
         self.after = last;
-        let taken = if claimed.len() == limit { Taken::All } else { Taken::Some };
+        let taken = if claimed.len() == limit { Taken::All } else { Taken::Part };
         let leased_runs = claimed.into_iter().map(|claimed| LeasedRun::of(worker, claimed, requested_at, None));
         tokio::spawn(resume_leased(worker.clone(), leased_runs.collect()));
         drop(pending);

@@ -43,7 +43,7 @@ async fn renew(shared: &Shared) -> Result<Vec<Lease>, StoreError> {
 /// Renews all leases periodically, until a stop is requested and no lease is left.
 pub(crate) async fn renew_loop(shared: Arc<Shared>) {
     let mut unheld_before = BTreeSet::new();
-    let mut warned = None::<Instant>;
+    let mut warned_at = None::<Instant>;
     loop {
         let requested_at = Instant::now();
         shared.vitals.beat(TASK);
@@ -51,7 +51,9 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
         shared.vitals.observe(Request::Renew, &renewed);
         match renewed {
             Ok(leases) => {
-                if !shared.renews.swap(true, Ordering::AcqRel) {
+                let was_renewing = shared.renews.swap(true, Ordering::AcqRel);
+                if !was_renewing {
+                    // Wake the claim loop, which makes no claims while renewals fail.
                     shared.slots.freed.notify_one();
                 }
                 shared.leases.renewed(&leases, requested_at, shared.settings.lease);
@@ -65,8 +67,8 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
             // The leases expire by themselves, which stops their drivers.
             Err(error) => {
                 shared.renews.store(false, Ordering::Release);
-                if warned.is_none_or(|warned| warned.elapsed() >= shared.settings.renew) {
-                    warned = Some(Instant::now());
+                if warned_at.is_none_or(|at| at.elapsed() >= shared.settings.renew) {
+                    warned_at = Some(Instant::now());
                     warn!(%error, "could not renew the leases; the worker claims no more runs until it can");
                 }
             }
@@ -74,42 +76,51 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
         if shared.is_stopping() && shared.leases.count() == 0 {
             return;
         }
-        // The rest of the loop waits for the next renewal: in a simulation, after a failure, or in the normal case.
         if !shared.profile.polls_store {
-            // The simulator tells its workers when a saga is paused, and does not use claim statistics.
-            let has_unheld = shared.can_renew() && !unheld_before.is_empty();
-            if shared.leases.count() == 0 && !has_unheld {
-                shared.leases.taken.notified().await;
-                // A worker that has reconnected takes no run until it has renewed.
-                if !shared.can_renew() {
-                    continue;
-                }
+            wait_in_simulation(&shared, &unheld_before).await;
+        } else if shared.can_renew() {
+            if let Some(claims) = shared.claims.changed_figures() {
+                // Spawned, so that statistics never delay a renewal.
+                tokio::spawn(report_claims(shared.clone(), claims));
             }
-            tokio::time::sleep(shared.settings.renew).await;
-            continue;
-        }
-        if !shared.can_renew() {
+            shared.vitals.timed(read_paused(&shared)).await;
+            wait_for_next_renewal(&shared).await;
+        } else {
             tokio::time::sleep(shared.settings.renew.min(RETRY)).await;
-            continue;
         }
-        if let Some(claims) = shared.claims.changed_figures() {
-            // Spawned, so that statistics never delay a renewal.
-            tokio::spawn(report_claims(shared.clone(), claims));
-        }
-        shared.vitals.timed(read_paused(&shared)).await;
-        if shared.leases.count() == 0 && idle_in_paused_time(&shared).await {
-            continue;
-        }
-        let pause = shared.settings.renew;
-        if shared.leases.count() == 0 && shared.paused_time.is_paused() {
-            // The longer pause could outlast a lease that the worker takes meanwhile.
-            let idle = shared.paused_time.adjust(pause, shared.clock.now());
-            if tokio::time::timeout(idle, shared.leases.taken.notified()).await.is_err() {
-                continue;
-            }
-        }
-        tokio::time::sleep(pause).await;
     }
+}
+
+/// Waits for the next renewal of a simulated worker, which sleeps while it has no lease to renew or release.
+///
+/// It has nothing else to do: the simulator tells its workers when a saga is paused, and does not use claim statistics.
+async fn wait_in_simulation(shared: &Shared, unheld: &BTreeSet<(RunId, u64)>) {
+    let has_unheld = shared.can_renew() && !unheld.is_empty();
+    if shared.leases.count() == 0 && !has_unheld {
+        shared.leases.taken.notified().await;
+        // A worker that has reconnected takes no run until it has renewed.
+        if !shared.can_renew() {
+            return;
+        }
+    }
+    tokio::time::sleep(shared.settings.renew).await;
+}
+
+/// Waits for one renewal interval. In paused time, a worker without leases may wait longer.
+async fn wait_for_next_renewal(shared: &Shared) {
+    if shared.leases.count() == 0 && idle_in_paused_time(shared).await {
+        return;
+    }
+    let interval = shared.settings.renew;
+    if shared.leases.count() == 0 && shared.paused_time.is_paused() {
+        // The longer wait could outlast a lease that the worker takes meanwhile, so a new lease ends it.
+        let longer_wait = shared.paused_time.adjust(interval, shared.clock.now());
+        let has_taken_lease = tokio::time::timeout(longer_wait, shared.leases.taken.notified()).await.is_ok();
+        if !has_taken_lease {
+            return;
+        }
+    }
+    tokio::time::sleep(interval).await;
 }
 
 /// If time is paused and the store is a quiet memory store, suspends all polling until the store has work. Returns
