@@ -76,8 +76,10 @@ impl Ledger {
         let period = limit.rate.map_or(Duration::ZERO, |(_, period)| period);
         let others = self.shares.iter_mut().filter(|(worker, _)| Some(worker.as_str()) != me);
         others.for_each(|(_, share)| share.expire(limit, now));
-        self.shares
-            .retain(|_, share| share.usage != Usage::default() && (!share.is_lost || now.since(share.at) < period));
+        self.shares.retain(|_, share| {
+            let has_lapsed = share.is_lost && now.since(share.at) >= period;
+            share.usage != Usage::default() && !has_lapsed
+        });
     }
 
     /// Returns whether another worker with a share has missed three reports.
@@ -115,11 +117,7 @@ impl Ledger {
         let served = before.as_ref().map_or(self.turn + 1, |share| share.served);
         self.shares.insert(me.to_owned(), Share { usage: usage.clone(), at: now, served, is_lost: false });
 
-        let sum =
-            |of: fn(&Usage) -> u32| self.shares.values().map(|share| of(&share.usage)).fold(0, u32::saturating_add);
-        let remaining = |max: Option<u32>, used: u32| max.map_or(u32::MAX, |max| max.saturating_sub(used));
-        let free = remaining(limit.max_concurrent, sum(|usage| usage.under_way))
-            .min(remaining(limit.rate.map(|(max, _)| max), sum(|usage| usage.recent)));
+        let free = self.free_capacity(limit);
         // Distribute all free capacity in a copy of the shares, and store only this worker's share. Other workers take
         // theirs at their next exchange.
         let mut dealt = self.shares.clone();
@@ -146,17 +144,34 @@ impl Ledger {
         if granted > 0 {
             self.turn = turn;
         }
-        // Avoid a write if nothing has changed.
-        let repeats = usage.is_waiting() || usage.has_unsent();
-        let is_unchanged =
-            |before: &Share| granted == 0 && before.usage == usage && (!repeats || now.since(before.at) < REPEAT);
-        mine = before.filter(is_unchanged).unwrap_or(mine);
+        // If nothing has changed, keep the earlier share with its time, which avoids a write. A worker that waits or
+        // has an unsent attempt must still report every `REPEAT`.
+        if granted == 0
+            && let Some(before) = before
+            && before.usage == usage
+        {
+            let must_repeat = usage.is_waiting() || usage.has_unsent();
+            let is_report_due = must_repeat && now.since(before.at) >= REPEAT;
+            if !is_report_due {
+                mine = before;
+            }
+        }
         if mine.usage == Usage::default() {
             self.shares.remove(me);
         } else {
             self.shares.insert(me.to_owned(), mine);
         }
         granted
+    }
+
+    /// Returns how many more attempts both the concurrency limit and the rate allow.
+    fn free_capacity(&self, limit: &Limit) -> u32 {
+        let sum =
+            |of: fn(&Usage) -> u32| self.shares.values().map(|share| of(&share.usage)).fold(0, u32::saturating_add);
+        let remaining = |max: Option<u32>, used: u32| max.map_or(u32::MAX, |max| max.saturating_sub(used));
+        let by_concurrency = remaining(limit.max_concurrent, sum(|usage| usage.under_way));
+        let by_rate = remaining(limit.rate.map(|(max, _)| max), sum(|usage| usage.recent));
+        by_concurrency.min(by_rate)
     }
 
     /// Returns whether no attempt waits, and `extra` more attempts would use at most half of the limit.

@@ -16,11 +16,12 @@ pub(super) use self::sweep::LimitSweep;
 use self::ledger::{REPEAT, register_of};
 use self::stored_queue::{Head, REFRESH};
 use crate::runtime::concurrent::try_join_all;
-use crate::runtime::limit_queue::{Queue, SPARES_KEPT, Usage};
+use crate::runtime::limit_queue::{Queue, SPARES_KEPT, Snapshot, Usage};
 use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
 use saga_store::registers::Stored;
 use saga_store::{GaugeShare, RegisterStore, StoreError};
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -76,15 +77,18 @@ async fn serve(shared: Arc<Shared>, queue: Arc<Queue>) {
     }
 }
 
+/// Keeps exchanging the queue with its register. Returns only when the queue of a key has closed.
 async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &Arc<Queue>) {
     let name = queue.limit().name;
-    let mut checked = None::<Instant>;
-    let mut is_restored = queue.id.key.is_none();
-    let mut refreshed = Instant::now();
+    let has_key = queue.id.key.is_some();
+    let mut liveness_checked_at = None::<Instant>;
+    // Only the queue of a key closes and opens again, so only it can have an earlier share to take over.
+    let mut is_restored = !has_key;
+    let mut refreshed_at = Instant::now();
     // A write that reported failure may still take effect later, and record permits that no attempt holds. After any
     // failed write, the worker therefore keeps synchronizing even when it is idle.
     let mut failed_at = None::<Instant>;
-    if queue.id.key.is_none() {
+    if !has_key {
         queue.changed.notified().await;
     }
     let mut gauge = waiting_gauge(name);
@@ -93,7 +97,7 @@ async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &A
         let snapshot = queue.snapshot();
         let usage = &snapshot.usage;
         gauge.set(snapshot.waiting_here);
-        let checks_liveness = usage.is_waiting() && checked.is_none_or(|at| at.elapsed() >= LIVENESS_POLL);
+        let checks_liveness = usage.is_waiting() && liveness_checked_at.is_none_or(|at| at.elapsed() >= LIVENESS_POLL);
         let request = Request { usage, wanted_spares: snapshot.wanted_spares, checks_liveness };
         let reply = match exchange(shared, registers, queue, request, &mut is_restored).await {
             Ok(Some(reply)) => reply,
@@ -107,12 +111,13 @@ async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &A
             }
         };
         if checks_liveness {
-            checked = Some(Instant::now());
+            liveness_checked_at = Some(Instant::now());
         }
         queue.admit(reply.granted, reply.spares, &snapshot);
+        let has_new_permits = reply.granted + reply.spares > 0;
         // The stored queue of a key is not polled, so have it read now and then while attempts are being admitted.
-        if queue.id.key.is_some() && reply.granted + reply.spares > 0 && refreshed.elapsed() >= REFRESH {
-            refreshed = Instant::now();
+        if has_key && has_new_permits && refreshed_at.elapsed() >= REFRESH {
+            refreshed_at = Instant::now();
             queue.stored.notify_one();
         }
         // Capacity has become scarce, so return the spare permits with another exchange at once.
@@ -123,23 +128,48 @@ async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &A
             drop(tokio::time::timeout(SPARES_KEPT, queue.changed.notified()).await);
             continue;
         }
-        if reply.granted + reply.spares > 0 {
+        if has_new_permits {
             continue;
         }
-        // Nothing was granted. Wait for a local change or the next exchange, and close a key's queue if it stays idle.
-        let idle_pause = failed_at.map(|_| shared.settings.lease);
-        let may_close = queue.id.key.is_some() && failed_at.is_none_or(|at| at.elapsed() >= KEY_RESYNC);
-        let is_idle = may_close && usage.under_way == 0 && !usage.is_waiting();
-        let pause = if is_idle { Some(KEY_LINGER) } else { next_exchange(shared, queue, usage, &reply).or(idle_pause) };
-        let Some(again) = pause.map(|pause| Instant::now() + pause).into_iter().chain(snapshot.expires).min() else {
-            queue.changed.notified().await;
-            continue;
-        };
-        let is_quiet = tokio::time::timeout_at(again, queue.changed.notified()).await.is_err();
-        if is_idle && is_quiet && snapshot.expires != Some(again) && shared.limits.close(queue) {
+        if wait_or_close(shared, queue, &snapshot, &reply, failed_at).await.is_break() {
             return;
         }
     }
+}
+
+/// After an exchange that granted nothing, waits for a local change or until the next exchange is due. Closes the queue
+/// of a key that stays idle meanwhile, and then returns `Break`.
+///
+/// `failed_at` is the time of the last failed exchange.
+async fn wait_or_close(
+    shared: &Shared,
+    queue: &Arc<Queue>,
+    snapshot: &Snapshot,
+    reply: &Reply,
+    failed_at: Option<Instant>,
+) -> ControlFlow<()> {
+    let usage = &snapshot.usage;
+    let may_close = queue.id.key.is_some() && failed_at.is_none_or(|at| at.elapsed() >= KEY_RESYNC);
+    let is_unused = usage.under_way == 0 && !usage.is_waiting();
+    let is_closing = may_close && is_unused;
+    let pause = if is_closing {
+        Some(KEY_LINGER)
+    } else {
+        let pause_after_failure = failed_at.map(|_| shared.settings.lease);
+        next_exchange(shared, queue, usage, reply).or(pause_after_failure)
+    };
+    // The usage also changes when a sent attempt stops counting against the rate, so wake up at the earlier time.
+    let pause_end = pause.map(|pause| Instant::now() + pause);
+    let Some(wake_at) = pause_end.into_iter().chain(snapshot.expires).min() else {
+        queue.changed.notified().await;
+        return ControlFlow::Continue(());
+    };
+    let is_unchanged = tokio::time::timeout_at(wake_at, queue.changed.notified()).await.is_err();
+    let has_stayed_idle = is_unchanged && snapshot.expires != Some(wake_at);
+    if is_closing && has_stayed_idle && shared.limits.close(queue) {
+        return ControlFlow::Break(());
+    }
+    ControlFlow::Continue(())
 }
 
 /// Returns the time until the next exchange, assuming that nothing changes in this worker.
@@ -209,9 +239,8 @@ async fn exchange(
     let me = &shared.worker.0;
     let Stored { text, value } = register.read().await?;
     let before = value.unwrap_or_default();
-    if !std::mem::replace(is_restored, true)
-        && let Some((_, earlier)) = before.usages().find(|(worker, _)| worker == me)
-    {
+    let was_restored = std::mem::replace(is_restored, true);
+    if !was_restored && let Some((_, earlier)) = before.usages().find(|(worker, _)| worker == me) {
         queue.restore(&earlier.expiries, shared.clock.now());
         return Ok(None);
     }

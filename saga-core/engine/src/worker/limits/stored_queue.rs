@@ -9,7 +9,7 @@
 //! undos come first, and then each priority.
 
 use crate::runtime::concurrent::try_join_all;
-use crate::runtime::limit_queue::{MAX_QUEUE_LEN, Queue, RESERVED, Rank, Reservation, Ticket};
+use crate::runtime::limit_queue::{MAX_QUEUE_LEN, Queue, QueueId, RESERVED, Rank, Reservation, Ticket};
 use crate::runtime::limit_waiters::{Waiter, prefix_of, prefix_of_rank};
 use crate::runtime::queue_place::{QueuePlace, rows_of, still_waiting};
 use crate::runtime::run_waker::RunWaker;
@@ -57,8 +57,15 @@ impl<'a> Head<'a> {
     /// The queue of a key opens for a new attempt, which must not pass the runs that other workers have queued. Those
     /// are therefore read first.
     pub(super) async fn open(shared: &'a Shared, registers: &'a dyn RegisterStore, queue: &'a Arc<Queue>) -> Head<'a> {
-        let (proxies, reserved, truncated) = Default::default();
-        let mut head = Head { shared, registers, queue, proxies, reserved, is_outdated: true, truncated };
+        let mut head = Head {
+            shared,
+            registers,
+            queue,
+            proxies: BTreeMap::new(),
+            reserved: Vec::new(),
+            is_outdated: true,
+            truncated: BTreeSet::new(),
+        };
         if queue.id.key.is_some() {
             head.is_outdated = head.read().await.is_err();
         }
@@ -96,7 +103,7 @@ impl<'a> Head<'a> {
                 continue;
             }
             drop(in_use);
-            let is_moving = !self.reserved.is_empty() || (!self.proxies.is_empty() && queue.pace() > 0);
+            let is_moving = self.is_moving();
             tokio::select! {
                 biased;
                 () = queue.stored.notified() => self.is_outdated = true,
@@ -105,6 +112,14 @@ impl<'a> Head<'a> {
                 () = shared.paused_time.sleep(REFRESH.saturating_sub(refreshed.elapsed())), if is_refreshed => {}
             }
         }
+    }
+
+    /// Returns whether a woken run has a reservation, or the proxies can expect permits.
+    fn is_moving(&self) -> bool {
+        if !self.reserved.is_empty() {
+            return true;
+        }
+        !self.proxies.is_empty() && self.queue.pace() > 0
     }
 
     /// Returns how many runs of each rank need a proxy, so that no free capacity has to wait for a read of the queue.
@@ -126,29 +141,24 @@ impl<'a> Head<'a> {
 
     /// Makes the proxies match the start of the stored queue.
     async fn read(&mut self) -> Result<(), StoreError> {
-        let id = &self.queue.id;
-        let registers = self.registers;
         let window = self.window();
-        let limit = u32::try_from(window).unwrap_or(limits::LONGEST_BATCH);
-        let read = |prefix: String| async move { Waiter::read(registers, &prefix, &prefix, limit).await };
-        let mut found = read(prefix_of(id)).await?;
-        // A full page may end before the later ranks, as when many high-priority runs wait. The oldest run of those
-        // ranks still gets a share of the permits, so read each of them separately. The page's last rank may be cut
-        // short, so it is read again too, unless it fills the whole page.
-        if found.len() >= limit as usize
-            && let Some(last) = found.last().map(|last| last.rank)
-        {
-            let is_whole = found.first().is_some_and(|first| first.rank == last);
-            found.retain(|waiter| is_whole || waiter.rank < last);
-            let unread = Rank::all().filter(|rank| *rank > last || (*rank == last && !is_whole));
-            found.extend(try_join_all(unread.map(|rank| read(prefix_of_rank(id, rank))).collect()).await?.concat());
+        let found = read_each_rank(self.registers, &self.queue.id, window).await?;
+        self.truncated.clear();
+        let mut waiters = Vec::new();
+        for of_rank in found.chunk_by(|left, right| left.rank == right.rank) {
+            if of_rank.len() >= window {
+                self.truncated.insert(of_rank[0].rank);
+            }
+            waiters.extend(of_rank.iter().take(window).cloned());
         }
-        let ranks = || found.chunk_by(|one, other| one.rank == other.rank);
-        self.truncated = ranks().filter(|rank| rank.len() >= window).map(|rank| rank[0].rank).collect();
-        let mut waiters = Vec::from_iter(ranks().flat_map(|rank| rank.iter().take(window)).cloned());
         let names = BTreeSet::from_iter(waiters.iter().map(Waiter::name));
         self.proxies.retain(|name, _| names.contains(name));
         waiters.retain(|waiter| !self.proxies.contains_key(&waiter.name()));
+        self.add_proxies(waiters).await
+    }
+
+    /// Gives a proxy to each of these runs that still waits.
+    async fn add_proxies(&mut self, waiters: Vec<Waiter>) -> Result<(), StoreError> {
         let mut paused = Vec::new();
         for (waiter, row) in still_waiting(&*self.shared.store, self.registers, waiters).await? {
             // A paused saga's run cannot use a permit. It joins the queue again when the saga is resumed.
@@ -167,11 +177,14 @@ impl<'a> Head<'a> {
     async fn wake_ready(&mut self) -> Result<(), StoreError> {
         // `pace` covers two seconds, so this is the number of permits that are expected within one second.
         let soon = self.queue.pace() / 2;
+        // The proxies are visited in queue order. Once one is too far back, no later one is woken early.
         let mut is_near = true;
         let is_ready = |_: &String, proxy: &mut Proxy| {
-            let is_granted = proxy.ticket.is_granted();
-            is_near = is_near && (is_granted || !proxy.ticket.is_preceded_by(soon));
-            is_granted || (is_near && proxy.may_wake_early)
+            if proxy.ticket.is_granted() {
+                return true;
+            }
+            is_near = is_near && !proxy.ticket.is_preceded_by(soon);
+            is_near && proxy.may_wake_early
         };
         let mut ready = BTreeMap::from_iter(self.proxies.extract_if(.., is_ready));
         let waiters = ready.values().map(|proxy| proxy.waiter.clone()).collect();
@@ -209,6 +222,28 @@ impl<'a> Head<'a> {
             .for_each(|(waiter, _)| shared.limits.reserved.discard(reservation(&waiter)));
         Ok(())
     }
+}
+
+/// Reads the start of each rank of a stored queue, in the order of the queue. `window` is the size of a page.
+async fn read_each_rank(registers: &dyn RegisterStore, id: &QueueId, window: usize) -> Result<Vec<Waiter>, StoreError> {
+    let limit = u32::try_from(window).unwrap_or(limits::LONGEST_BATCH);
+    let read = |prefix: String| async move { Waiter::read(registers, &prefix, &prefix, limit).await };
+    let mut found = read(prefix_of(id)).await?;
+    if found.len() < limit as usize {
+        return Ok(found);
+    }
+    // A full page may end before the later ranks, as when many high-priority runs wait. The oldest run of those ranks
+    // still gets a share of the permits, so read each of them separately.
+    let Some(last_rank) = found.last().map(|waiter| waiter.rank) else { return Ok(found) };
+    // The page's last rank may be cut short, so read it again too, unless it fills the whole page.
+    let fills_page = found.first().is_some_and(|first| first.rank == last_rank);
+    if !fills_page {
+        found.retain(|waiter| waiter.rank < last_rank);
+    }
+    let unread = Rank::all().filter(|rank| if fills_page { *rank > last_rank } else { *rank >= last_rank });
+    let pages = try_join_all(unread.map(|rank| read(prefix_of_rank(id, rank))).collect()).await?;
+    found.extend(pages.concat());
+    Ok(found)
 }
 
 fn reservation(waiter: &Waiter) -> Reservation {

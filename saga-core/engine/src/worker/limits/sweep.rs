@@ -113,8 +113,9 @@ impl Context<'_> {
         let prefix = prefix_of(id);
         let waiters = Waiter::read(registers, &prefix, &prefix, limits::LONGEST_BATCH).await?;
         let waiting = still_waiting(&*shared.store, registers, waiters).await?.into_iter();
-        let own = waiting.filter(|(_, row)| shared.registry.get(&row.definition).is_some()).map(|(waiter, _)| waiter);
-        wake_all(shared, registers, &Vec::from_iter(own)).await.map(drop)
+        let executable =
+            waiting.filter(|(_, row)| shared.registry.get(&row.definition).is_some()).map(|(waiter, _)| waiter);
+        wake_all(shared, registers, &Vec::from_iter(executable)).await.map(drop)
     }
 
     /// Removes the registers on one page in which nothing counts any more. Returns whether there were any, and the next
