@@ -144,7 +144,12 @@ impl Alert {
         self.state.not_before = rules::notify_again(started, wait, attempt);
         self.state.attempts = attempt;
         let State { run, review, opened, owner, reminder, repeat_at, .. } = self.state.clone();
-        if !self.save(store).await? || !send(Resolution { run, review, opened, owner, reminder, attempt }).await {
+        let is_reserved = self.save(store).await?;
+        if !is_reserved {
+            return Ok(());
+        }
+        let is_sent = send(Resolution { run, review, opened, owner, reminder, attempt }).await;
+        if !is_sent {
             return Ok(());
         }
         // If a trigger was sent meanwhile, the swap in either branch fails, and the alert is resolved again later.

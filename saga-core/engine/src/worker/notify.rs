@@ -29,13 +29,21 @@ pub(crate) struct Notifications {
     pub(crate) always_groups: bool,
 }
 
-impl Notifications {
-    fn groups(&self, shared: &Shared) -> bool {
-        self.always_groups || shared.registry.retries.version() >= Defaults::V1
-    }
+/// How a worker handles the notices of reviews.
+#[derive(Clone, Copy)]
+struct Handling {
+    /// Whether reviews with the same cause share one incident.
+    groups: bool,
+    /// Whether alerts are recorded, and resolved when their reviews end.
+    resolves: bool,
+}
 
-    fn resolves(&self, shared: &Shared) -> bool {
-        self.notifier.resolves() && shared.store.registers().is_some()
+impl Notifications {
+    fn handling(&self, shared: &Shared) -> Handling {
+        Handling {
+            groups: self.always_groups || shared.registry.retries.version() >= Defaults::V1,
+            resolves: self.notifier.resolves() && shared.store.registers().is_some(),
+        }
     }
 }
 
@@ -45,8 +53,7 @@ pub(super) async fn notify_due(
     client: &Client,
     notifications: &Notifications,
 ) -> Result<(), StoreError> {
-    let groups = notifications.groups(shared);
-    let resolves = notifications.resolves(shared);
+    let handling = notifications.handling(shared);
     let notifier = &notifications.notifier;
     let timeout = shared.settings.notify_within;
     loop {
@@ -54,18 +61,18 @@ pub(super) async fn notify_due(
         let is_last = notices.len() < CONCURRENCY;
         let mut tasks = JoinSet::new();
         for notice in notices {
-            tasks.spawn(handle_notice(shared.clone(), client.clone(), notifier.clone(), notice, resolves, groups));
+            tasks.spawn(handle_notice(shared.clone(), client.clone(), notifier.clone(), notice, handling));
         }
         while tasks.join_next().await.is_some() {}
         // During a flood of reviews, their incident must not wait until the last one has been added.
-        if groups {
+        if handling.groups {
             incidents::advance_all(shared, &notifications.grouping).await?;
         }
         if is_last {
             break;
         }
     }
-    if !resolves {
+    if !handling.resolves {
         return Ok(());
     }
     let mut cursor = None;
@@ -80,17 +87,16 @@ pub(super) async fn notify_due(
 
 /// Notifies owners and resolves their alerts until a stop is requested.
 pub(crate) async fn notify_loop(shared: Arc<Shared>, client: Client, notifications: Notifications) {
-    let groups = notifications.groups(&shared);
-    let resolves = notifications.resolves(&shared);
+    let handling = notifications.handling(&shared);
     let Notifications { notifier, grouping, .. } = notifications;
-    if notifier.resolves() && !resolves {
+    if notifier.resolves() && !handling.resolves {
         warn!("the store has no registers, so the notifier's alerts are not resolved");
     }
     tokio::select! {
         biased;
-        () = send_loop(shared.clone(), client, notifier.clone(), resolves, groups) => {}
-        () = incidents::incidents_loop(&shared, &grouping), if groups => {}
-        () = resolve_loop(shared.clone(), notifier), if resolves => {}
+        () = send_loop(shared.clone(), client, notifier.clone(), handling) => {}
+        () = incidents::incidents_loop(&shared, &grouping), if handling.groups => {}
+        () = resolve_loop(shared.clone(), notifier), if handling.resolves => {}
     }
 }
 
@@ -141,7 +147,7 @@ async fn record_alert(shared: &Shared, notice: &Notice, hold: Duration) -> bool 
     recorded.inspect_err(|error| warn!(run = %notice.run, %error, "could not record an alert")).is_ok()
 }
 
-async fn send_loop(shared: Arc<Shared>, client: Client, notifier: Arc<dyn AnyNotifier>, resolves: bool, groups: bool) {
+async fn send_loop(shared: Arc<Shared>, client: Client, notifier: Arc<dyn AnyNotifier>, handling: Handling) {
     let timeout = shared.settings.notify_within;
     let semaphore = Arc::new(Semaphore::new(CONCURRENCY));
     loop {
@@ -161,19 +167,19 @@ async fn send_loop(shared: Arc<Shared>, client: Client, notifier: Arc<dyn AnyNot
             warn!(%error, "could not read which owners to notify");
             Vec::new()
         });
-        let full = notices.len() == limit;
+        let may_have_more = notices.len() == limit;
         for notice in notices {
             let shared = shared.clone();
             let client = client.clone();
             let notifier = notifier.clone();
             let permit = permits.pop();
             tokio::spawn(async move {
-                handle_notice(shared, client, notifier, notice, resolves, groups).await;
+                handle_notice(shared, client, notifier, notice, handling).await;
                 drop(permit);
             });
         }
         drop(permits);
-        if !full {
+        if !may_have_more {
             tokio::select! {
                 biased;
                 () = shared.paused_time.sleep(poll_interval(&shared)) => {}
@@ -190,16 +196,16 @@ async fn handle_notice(
     client: Client,
     notifier: Arc<dyn AnyNotifier>,
     notice: Notice,
-    resolves: bool,
-    groups: bool,
+    handling: Handling,
 ) {
     // The new owner gets a notice of its own.
     if owners::reassign(&shared, &client, notice.run, notice.review, &notice.saga, &notice.owner).await {
         return;
     }
-    if !(groups && incidents::absorb(&shared, &notice).await) {
-        send_notice(&shared, &*notifier, notice, resolves).await;
+    if handling.groups && incidents::absorb(&shared, &notice).await {
+        return;
     }
+    send_notice(&shared, &*notifier, notice, handling).await;
 }
 
 /// Returns the reminder interval of the signal that the review asks for, if any. The interval is read from the store,
@@ -214,7 +220,7 @@ async fn reminder_interval(store: &dyn Store, notice: &Notice) -> Result<Option<
     Ok(values.and_then(|values| values.signal_notes.get(signal)?.remind))
 }
 
-async fn send_notice(shared: &Shared, notifier: &dyn AnyNotifier, mut notice: Notice, resolves: bool) {
+async fn send_notice(shared: &Shared, notifier: &dyn AnyNotifier, mut notice: Notice, handling: Handling) {
     let Ok(period) = reminder_interval(&*shared.store, &notice).await else {
         return warn!(run = %notice.run, "could not read when to remind; the engine tries again");
     };
@@ -225,11 +231,14 @@ async fn send_notice(shared: &Shared, notifier: &dyn AnyNotifier, mut notice: No
     let timeout = shared.settings.notify_within;
     // If the alert cannot be recorded, the first attempt does not notify. Later attempts notify anyway: an alert that
     // stays open is better than an owner who is never notified.
-    if resolves && !record_alert(shared, notice, timeout).await && notice.attempt == 1 {
-        return;
+    if handling.resolves {
+        let is_recorded = record_alert(shared, notice, timeout).await;
+        if !is_recorded && notice.attempt == 1 {
+            return;
+        }
     }
     let failure = failure_of(notifier.notify(notice), timeout).await;
-    if resolves {
+    if handling.resolves {
         // Record the alert again. After a failure, delay its resolution, because the request may still be in flight.
         record_alert(shared, notice, if failure.is_none() { Duration::ZERO } else { timeout }).await;
     }

@@ -72,6 +72,14 @@ pub(super) async fn advance_all(shared: &Shared, grouping: &Grouping) -> Result<
     Ok(())
 }
 
+/// The causes that a worker finds by reading their state. Reviews and failing steps start their incidents elsewhere.
+struct ObservedCauses {
+    /// The names of the breakers that are not closed.
+    open_breakers: Vec<String>,
+    /// An open recovery and a change of server, if they exist.
+    losses: Vec<IncidentCause>,
+}
+
 struct Incidents<'a> {
     shared: &'a Shared,
     registers: &'a dyn RegisterStore,
@@ -86,12 +94,13 @@ impl<'a> Incidents<'a> {
 
     /// Advances one page of incidents, and returns whether there were any.
     async fn advance_page(&self, cursor: &mut Option<String>) -> Result<bool, StoreError> {
-        // Start the incidents of open breakers and of lost commits. Reviews and failing steps start theirs elsewhere.
+        // Start the incidents of open breakers and of lost commits.
         let open_breakers = self.record_outages().await?;
         let recipient = &self.grouping.recipient;
         // A loss of commits concerns no single run.
         let skips_losses = recipient.needs_a_run();
         let losses = if skips_losses { Vec::new() } else { self.record_losses().await? };
+        let observed = ObservedCauses { open_breakers, losses };
         if !INCIDENT.has_any(self.registers).await? {
             return Ok(false);
         }
@@ -114,38 +123,68 @@ impl<'a> Incidents<'a> {
                 records.push(record);
             }
         }
-        // Count each of them, unless another worker has reserved the count, and send the notices that result.
-        for records in records.chunks(CONCURRENCY) {
-            let mut counted = Vec::new();
-            let mut reviews = None;
-            for record in records {
-                let register = record.register(self.registers);
-                let now = self.shared.clock.now();
-                let reserve = |state: &mut Option<Record>| {
-                    let record = state.as_mut()?;
-                    if record.reserve_count(now) { Some(record.progress()) } else { None }
-                };
-                let Some(progress) = register.update(reserve).await? else { continue };
-                let extent = match (&record.cause, &mut reviews) {
-                    (IncidentCause::Breaker { name }, _) if open_breakers.contains(name) => {
-                        Some(self.count_waiting(record, name).await?)
-                    }
-                    (IncidentCause::Breaker { .. }, _) => None,
-                    (cause @ (IncidentCause::Recovery { .. } | IncidentCause::ServerChange), _) => {
-                        if losses.contains(cause) { Some(Extent::default()) } else { None }
-                    }
-                    (cause @ IncidentCause::KeepsFailing { .. }, _) => {
-                        failing::extent(self.shared, &self.failures, cause).await?
-                    }
-                    // The remaining cause is `Reviews`. One scan counts all such incidents of this chunk.
-                    (_, Some(reviews)) => BTreeMap::remove(reviews, register.name()),
-                    (_, reviews) => reviews.insert(self.count_reviews().await?).remove(register.name()),
-                };
-                counted.push(self.advance(register, progress, extent, &ended));
-            }
-            try_join_all(counted).await?;
+        for chunk in records.chunks(CONCURRENCY) {
+            self.count_and_advance(chunk, &observed, &ended).await?;
         }
         Ok(has_entries)
+    }
+
+    /// Counts each incident, unless another worker has reserved its count. Then sends the resulting notices
+    /// concurrently.
+    async fn count_and_advance(
+        &self,
+        records: &[Record],
+        observed: &ObservedCauses,
+        ended: &[ReviewId],
+    ) -> Result<(), StoreError> {
+        let mut advances = Vec::new();
+        let mut review_extents = None;
+        for record in records {
+            let register = record.register(self.registers);
+            let now = self.shared.clock.now();
+            let reserve = |state: &mut Option<Record>| {
+                let record = state.as_mut()?;
+                if record.reserve_count(now) { Some(record.progress()) } else { None }
+            };
+            let Some(progress) = register.update(reserve).await? else { continue };
+            let extent = self.count(record, register.name(), observed, &mut review_extents).await?;
+            advances.push(self.advance(register, progress, extent, ended));
+        }
+        try_join_all(advances).await?;
+        Ok(())
+    }
+
+    /// Returns the extent of an incident, or `None` if its cause is gone.
+    ///
+    /// One scan counts all incidents of reviews, so `review_extents` keeps its result for the next call.
+    async fn count(
+        &self,
+        record: &Record,
+        register_name: &str,
+        observed: &ObservedCauses,
+        review_extents: &mut Option<BTreeMap<String, Extent>>,
+    ) -> Result<Option<Extent>, StoreError> {
+        let cause = &record.cause;
+        match cause {
+            IncidentCause::Breaker { name } if observed.open_breakers.contains(name) => {
+                Ok(Some(self.count_waiting(record, name).await?))
+            }
+            IncidentCause::Breaker { .. } => Ok(None),
+            IncidentCause::Recovery { .. } | IncidentCause::ServerChange => {
+                if observed.losses.contains(cause) {
+                    Ok(Some(Extent::default()))
+                } else {
+                    Ok(None)
+                }
+            }
+            IncidentCause::KeepsFailing { .. } => failing::extent(self.shared, &self.failures, cause).await,
+            IncidentCause::Reviews { .. } => {
+                if review_extents.is_none() {
+                    *review_extents = Some(self.count_reviews().await?);
+                }
+                Ok(review_extents.as_mut().and_then(|extents| extents.remove(register_name)))
+            }
+        }
     }
 
     /// Returns `false` if no notice is due, and a witness shows that the cause still exists.
@@ -250,7 +289,9 @@ impl<'a> Incidents<'a> {
             is_full = reviews.len() == page.limit as usize;
             page.skip += u64::from(page.limit);
             for row in reviews.into_iter().filter(|row| row.reason != Reason::AnswerWanted) {
-                let id @ (run, _, opened) = (row.run, row.review, row.opened);
+                let run = row.run;
+                let opened = row.opened;
+                let id = (run, row.review, opened);
                 let notice = Notice::of(row, 1);
                 let (runs, extent) = causes.entry(Record::of(notice.clone(), opened).register_name()).or_default();
                 runs.insert(run);
