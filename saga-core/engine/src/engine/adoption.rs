@@ -19,7 +19,7 @@ use saga_model::exchange::Code;
 use saga_model::journal::{By, Entry, Phase, Run};
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{Due, LeaseAction, MemoryStore, NewRun, Refused, Store, Write, limits};
+use saga_store::{Due, LeaseAction, MemoryStore, NewEntry, NewRun, Refused, Store, Write, limits};
 use std::collections::VecDeque;
 use std::fmt;
 use std::marker::PhantomData;
@@ -88,6 +88,16 @@ struct StepEvidence {
     /// `None` if the step was sent and its outcome is unknown.
     output: Option<Payload>,
     key: String,
+    evidence: String,
+}
+
+/// The result of running a saga against the evidence.
+struct Replayed {
+    /// The run to store.
+    new: NewRun,
+    /// The state that its journal folds to.
+    run: Run,
+    /// The text for the audit record.
     evidence: String,
 }
 
@@ -243,7 +253,7 @@ impl UntypedAdoption {
                 return Err(Refused::KeyTaken { key: key.clone(), run: existing.run, other: "beginning" }.into());
             }
             let saga = self.start.saga;
-            let (_, run, _) = self.replay_evidence(engine).await?;
+            let Replayed { run, .. } = self.replay_evidence(engine).await?;
             let RunSummary { state, why, .. } = RunSummary::of(&run);
             let steps = step_view::steps(&run, Some(&StoredDefinition::of(saga)));
             Ok(Adopted { state, why, steps })
@@ -258,42 +268,81 @@ impl UntypedAdoption {
         reason: &'a str,
     ) -> ClientFuture<'a, Result<RunId, O::Refusal>> {
         Box::pin(async move {
-            let (new, _, evidence) = self.replay_evidence(engine).await?;
+            let Replayed { new, evidence, .. } = self.replay_evidence(engine).await?;
             operator.store_adopted(new, evidence, reason).await
         })
     }
 
-    /// Runs the saga against the evidence. Returns the run to store, its folded state, and the text for the audit
-    /// record.
-    async fn replay_evidence(self, engine: UntypedEngine<'_>) -> Result<(NewRun, Run, String), ClientError> {
+    /// Runs the saga against the evidence, and builds the run to store from the resulting journal.
+    async fn replay_evidence(self, engine: UntypedEngine<'_>) -> Result<Replayed, ClientError> {
         let UntypedAdoption { start, options, known, signals } = self;
         let known = known?;
         let has_once = engine.worker.shared.registry.serving(start.saga).is_some_and(|saga| !saga.once.is_empty());
         let prepared = start.on(engine.client)?.prepare(options, &Encoding::default(), Timestamp(0))?;
         let new = prepared.new;
         let mut inputs = prepared.run.inputs;
-        let id = new.run;
-        // Run the body in a sandbox: an engine on a memory store, whose steps return their evidence.
-        let store = Arc::new(MemoryStore::new());
-        let remaining = Arc::new(Mutex::new(VecDeque::from(known.clone())));
-        let sandbox =
-            engine.sandbox(store.clone(), &|step| Arc::new(EvidenceStep { step, remaining: remaining.clone() }));
-        store.commit(vec![Write::Create(new.clone())]).await?.into_iter().collect::<Result<Vec<_>, _>>()?;
-        let sandbox = sandbox.start().await.map_err(journal_error)?;
-        for (name, payload) in &signals {
-            sandbox.post(sandbox.signal_item(id, name, payload.clone(), None)?).await?;
-        }
-        let entries = await_replay(&*store, id, &known, signals.len()).await;
-        sandbox.stop(Duration::ZERO).await;
-        // Copy the sandbox's journal up to the end of the evidence, with the keys that the other system used.
+        let entries = run_in_sandbox(&engine, new.clone(), &known, &signals).await?;
         let encoding = engine.client.encoding();
+        let copy = JournalCopy { id: new.run, known: &known, signals: &signals, has_once, encoding };
+        let (run, encoded) = copy.make(entries)?;
+        encoding.encode("the input", &mut inputs)?;
+        let new = NewRun {
+            input_digest: new_run::input_digest(encoding, &inputs),
+            input_size: Encoding::stored_size(&inputs),
+            entries: encoded,
+            head: RunSummary::of(&run),
+            then: LeaseAction::Release(Due::Now),
+            ..new
+        };
+        let evidence: Vec<String> =
+            known.iter().map(|known| format!("{} ({}): {}", known.step, known.key, known.evidence)).collect();
+        Ok(Replayed { new, run, evidence: evidence.join("; ") })
+    }
+}
+
+/// Runs the body in a sandbox: an engine on a memory store, whose steps return their evidence. Returns the journal.
+async fn run_in_sandbox(
+    engine: &UntypedEngine<'_>,
+    new: NewRun,
+    known: &[StepEvidence],
+    signals: &[(&'static str, Payload)],
+) -> Result<Vec<(Timestamp, Entry)>, ClientError> {
+    let id = new.run;
+    let store = Arc::new(MemoryStore::new());
+    let remaining = Arc::new(Mutex::new(VecDeque::from(known.to_vec())));
+    let sandbox = engine.sandbox(store.clone(), &|step| Arc::new(EvidenceStep { step, remaining: remaining.clone() }));
+    store.commit(vec![Write::Create(new)]).await?.into_iter().collect::<Result<Vec<_>, _>>()?;
+    let sandbox = sandbox.start().await.map_err(journal_error)?;
+    for (name, payload) in signals {
+        sandbox.post(sandbox.signal_item(id, name, payload.clone(), None)?).await?;
+    }
+    let entries = await_replay(&*store, id, known, signals.len()).await;
+    sandbox.stop(Duration::ZERO).await;
+    entries
+}
+
+/// The information with which the sandbox's journal is turned into that of the adopted run.
+struct JournalCopy<'a> {
+    id: RunId,
+    known: &'a [StepEvidence],
+    signals: &'a [(&'static str, Payload)],
+    /// Whether the saga has a step with `once`.
+    has_once: bool,
+    encoding: &'a Encoding,
+}
+
+impl JournalCopy<'_> {
+    /// Copies the entries up to the end of the evidence, with the keys that the other system used. Returns the state of
+    /// the run, and the encoded entries.
+    fn make(self, entries: Vec<(Timestamp, Entry)>) -> Result<(Run, Vec<NewEntry>), ClientError> {
+        let JournalCopy { id, known, signals, has_once, encoding } = self;
         let mut adopted: Option<Run> = None;
         let mut encoded = Vec::new();
         let mut remaining = known.iter();
         let mut received = 0;
         // Whether the body has reached a call that the workers have to make.
         let mut is_past_evidence = false;
-        for (at, mut entry) in entries? {
+        for (at, mut entry) in entries {
             is_past_evidence |= match &entry {
                 Entry::StepIntended { child, .. } => child.is_some() || remaining.len() == 0,
                 // If the saga has `once` steps, leave its end to a worker, which first claims their business keys.
@@ -314,7 +363,8 @@ impl UntypedAdoption {
                 // Drop the attempts that the sandbox made for a step with an unknown outcome.
                 Entry::AttemptStarted { .. } | Entry::AttemptFailed { .. } | Entry::AttemptDeferred { .. } => continue,
                 Entry::SignalReceived { signal, .. } => {
-                    (*signal, received) = (Item::adopted_number(*signal), received + 1)
+                    *signal = Item::adopted_number(*signal);
+                    received += 1;
                 }
                 _ => {}
             }
@@ -325,26 +375,16 @@ impl UntypedAdoption {
             encoded.push(codec::encode(&mut entry, adopted.as_ref(), encoding).map_err(ClientError::Journal)?);
         }
         // Every step and signal that the caller described must be in the copy.
-        if let Some(unused) = remaining.next().map(|known| known.step).or(signals.get(received).map(|(name, _)| *name))
-        {
+        let unused_step = remaining.next().map(|known| known.step);
+        let unused_signal = signals.get(received).map(|(name, _)| *name);
+        if let Some(unused) = unused_step.or(unused_signal) {
             return Err(ClientError::Journal(format!(
                 "`{unused}` comes after a call that cannot be adopted: a child, a detached start, the next turn, or a step \
                  without evidence"
             )));
         }
         let run = adopted.ok_or_else(|| journal_error("the saga does not begin"))?;
-        encoding.encode("the input", &mut inputs)?;
-        let new = NewRun {
-            input_digest: new_run::input_digest(encoding, &inputs),
-            input_size: Encoding::stored_size(&inputs),
-            entries: encoded,
-            head: RunSummary::of(&run),
-            then: LeaseAction::Release(Due::Now),
-            ..new
-        };
-        let evidence: Vec<String> =
-            known.iter().map(|known| format!("{} ({}): {}", known.step, known.key, known.evidence)).collect();
-        Ok((new, run, evidence.join("; ")))
+        Ok((run, encoded))
     }
 }
 
@@ -369,37 +409,18 @@ async fn await_replay(
             codec::decode_all(&stored, &Encoding::default()).collect::<Result<_, _>>().map_err(journal_error)?;
         let entries = Vec::from_iter(stored.iter().map(|stored| stored.at).zip(decoded));
         let count = |is: &dyn Fn(&Entry) -> bool| entries.iter().filter(|(_, entry)| is(entry)).count();
-        let called = entries.iter().filter_map(|(_, entry)| match entry {
-            Entry::StepIntended { step, .. } => Some(step),
-            _ => None,
-        });
-        if let Some((called, known)) = called.zip(known).find(|(called, known)| *called != known.step) {
-            return Err(ClientError::Journal(format!(
-                "the saga calls `{called}` where the evidence is about `{}`: list the evidence in call order",
-                known.step
-            )));
-        }
-        let failed = entries.iter().find_map(|(_, entry)| match entry {
-            // A step without evidence never returns, so its timeout is expected.
-            Entry::AttemptFailed { report, .. } if Code::of(report) != Some(Code::TimedOut) => {
-                Some(report.message.clone())
-            }
-            Entry::ReviewOpened { last, .. } => Some(last.message.clone()),
-            _ => None,
-        });
-        if let Some(failed) = failed {
-            return Err(ClientError::Journal(format!("the evidence does not fit the saga: {failed}")));
-        }
-        let all = count(&|entry| matches!(entry, Entry::StepDone { .. })) == applied
+        check_call_order(&entries, known)?;
+        check_no_failure(&entries)?;
+        let has_all_evidence = count(&|entry| matches!(entry, Entry::StepDone { .. })) == applied
             && count(&|entry| matches!(entry, Entry::StepIntended { .. })) >= known.len()
             && count(&|entry| matches!(entry, Entry::SignalReceived { .. })) == signals;
         // The journal has not grown since the last poll, so the saga cannot get any further.
-        if all && stored.len() == previous_len {
+        if has_all_evidence && stored.len() == previous_len {
             return Ok(entries);
         }
         previous_len = stored.len();
-        let ended = row.is_some_and(|row| row.state.is_terminal());
-        if Instant::now() > deadline || (ended && !all) {
+        let has_ended_early = !has_all_evidence && row.is_some_and(|row| row.state.is_terminal());
+        if Instant::now() > deadline || has_ended_early {
             let steps: Vec<&str> = known.iter().map(|known| known.step).collect();
             return Err(ClientError::Journal(format!(
                 "with this input and these signals the saga does not call all of {} in this order",
@@ -408,6 +429,35 @@ async fn await_replay(
         }
         tokio::time::sleep(Duration::from_millis(30)).await;
     }
+}
+
+/// Fails if the body calls its steps in another order than the evidence lists them.
+fn check_call_order(entries: &[(Timestamp, Entry)], known: &[StepEvidence]) -> Result<(), ClientError> {
+    let called = entries.iter().filter_map(|(_, entry)| match entry {
+        Entry::StepIntended { step, .. } => Some(step),
+        _ => None,
+    });
+    if let Some((called, known)) = called.zip(known).find(|(called, known)| *called != known.step) {
+        return Err(ClientError::Journal(format!(
+            "the saga calls `{called}` where the evidence is about `{}`: list the evidence in call order",
+            known.step
+        )));
+    }
+    Ok(())
+}
+
+/// Fails if an attempt has failed in the sandbox, or a review has opened.
+fn check_no_failure(entries: &[(Timestamp, Entry)]) -> Result<(), ClientError> {
+    let failed = entries.iter().find_map(|(_, entry)| match entry {
+        // A step without evidence never returns, so its timeout is expected.
+        Entry::AttemptFailed { report, .. } if Code::of(report) != Some(Code::TimedOut) => Some(report.message.clone()),
+        Entry::ReviewOpened { last, .. } => Some(last.message.clone()),
+        _ => None,
+    });
+    if let Some(failed) = failed {
+        return Err(ClientError::Journal(format!("the evidence does not fit the saga: {failed}")));
+    }
+    Ok(())
 }
 
 /// Replaces a step in the sandbox, and returns its evidence.

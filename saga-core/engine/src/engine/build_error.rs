@@ -140,7 +140,9 @@ static MISSING_CHILDREN: Mutex<BTreeMap<(&str, &str, u32), &str>> = Mutex::new(B
 
 impl BuildError {
     pub(super) fn child_missing(registry: &Registry, parent: &Definition, child: &Definition) -> BuildError {
-        let (parent, child, version) = (parent.name, child.name, child.version);
+        let parent = parent.name;
+        let version = child.version;
+        let child = child.name;
         let parents = registry.sorted().filter(|saga| saga.definition.name == parent);
         let mut started = parents.flat_map(|saga| &saga.types.children);
         let found = started.find(|(other, _)| (other.name, other.version) == (child, version));

@@ -19,7 +19,7 @@ use crate::runtime::crash_throttle::CrashThrottle;
 use crate::runtime::hooks::{AnyHook, AttemptHook};
 use crate::runtime::incidents::LocalIncidents;
 use crate::runtime::leases::StoreClock;
-use crate::runtime::limits::Limits;
+use crate::runtime::limits::{Declared, Limits};
 use crate::runtime::losses::Losses;
 use crate::runtime::overrides::{Overrides, Rejected, inherit_timeouts};
 use crate::runtime::profile::Profile;
@@ -36,12 +36,13 @@ use crate::worker::Worker;
 use crate::worker::incidents::Grouping;
 use crate::worker::notifier::{IncidentNotifier, Notifier};
 use crate::worker::notify::Notifications;
-use saga_model::contract::{Defaults, Retry, RetryFlaw};
+use saga_model::contract::{Breaker, Defaults, Retry, RetryFlaw};
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::Definition;
 use saga_model::journal::Phase;
 use saga_store::blobs::Blobs;
 use saga_store::{Capability, Store, WorkerId, limits, rules, start_keys};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -324,26 +325,22 @@ impl EngineBuilder<()> {
         Ok(())
     }
 
+    /// Validates the configuration, registers the worker in the store, and builds it without starting its loops.
     async fn check_and_build(mut self) -> Result<(Worker, Client, Option<Notifications>), BuildError> {
-        // Validate the configuration, and check that the store has the capabilities that the sagas need.
         if self.profile.validates_settings {
             validate_settings(&self.settings)?;
         }
         validate_retry(self.registry.retries.of(Phase::Forward))?;
         self.check_registry()?;
-        let invalid = |setting, range| BuildError::Setting { setting, range };
-        if let Some(Notifications { grouping, always_groups: true, .. }) = &self.notifier {
-            if !grouping.has_valid_url() {
-                return Err(invalid("the console's URL", "an http:// or https:// URL without a query or spaces"));
-            }
-            self.require(Capability::Registers, |_| true).await?;
-        }
-        let mut limits = self.registry.limits().ok_or(invalid(
-            "all limits with one name",
-            "the same: share one constant, and give all or none of its steps a `limit_key`",
-        ))?;
-        let mut breakers =
-            self.registry.breakers().ok_or(invalid("all breakers with one name", "the same: share one constant"))?;
+        self.check_notifier().await?;
+        let mut limits = self.registry.limits().ok_or(BuildError::Setting {
+            setting: "all limits with one name",
+            range: "the same: share one constant, and give all or none of its steps a `limit_key`",
+        })?;
+        let mut breakers = self.registry.breakers().ok_or(BuildError::Setting {
+            setting: "all breakers with one name",
+            range: "the same: share one constant",
+        })?;
         self.require(Capability::EndlessSagas, |saga| saga.definition.is_endless()).await?;
         if self.profile.enforces_limits {
             self.require(Capability::Registers, RegisteredSaga::needs_registers).await?;
@@ -357,9 +354,34 @@ impl EngineBuilder<()> {
         if self.profile.logs_advice {
             once_keys::warn_of_shared_names(&self.registry);
         }
-        // Register the worker and its sagas in the store.
+
         let worker = self.enroll().await?;
-        // Descriptions let tools display a saga without its code.
+        self.store_descriptions().await?;
+        self.warn_of_transactions().await?;
+        self.remember_purged_keys().await?;
+
+        let notifier = self.notifier.take();
+        let shared = self.into_shared(worker, limits, breakers).await?;
+        if shared.registry.find(RegisteredSaga::needs_store_id).is_some() {
+            shared.load_store_id().await?;
+        }
+        let client = local_client(&shared);
+        once_keys::find_changes(&shared).await;
+        Ok((Worker::new(shared), client, notifier))
+    }
+
+    /// Checks the requirements of [`EngineBuilder::notify_by_cause`], if it was called.
+    async fn check_notifier(&self) -> Result<(), BuildError> {
+        let Some(Notifications { grouping, always_groups: true, .. }) = &self.notifier else { return Ok(()) };
+        if !grouping.has_valid_url() {
+            let range = "an http:// or https:// URL without a query or spaces";
+            return Err(BuildError::Setting { setting: "the console's URL", range });
+        }
+        self.require(Capability::Registers, |_| true).await
+    }
+
+    /// Stores the descriptions that let tools display a saga without its code.
+    async fn store_descriptions(&self) -> Result<(), BuildError> {
         if self.profile.stores_descriptions {
             describe(&*self.store, self.registry.described(self.encoding.has_codec())).await?;
             for name in self.registry.schemas.unused() {
@@ -369,14 +391,28 @@ impl EngineBuilder<()> {
                 );
             }
         }
+        Ok(())
+    }
+
+    /// Logs the store's warning about transactions, if it has one and a step is transactional.
+    async fn warn_of_transactions(&self) -> Result<(), BuildError> {
         let transactional = self.registry.find(|saga| saga.steps.contracts().any(|step| step.is_transactional()));
         if transactional.is_some()
             && let Some(warning) = self.store.transaction_warning().await?
         {
             warn!("{warning}");
         }
-        self.remember_purged_keys().await?;
-        // Load the stored state that the worker needs before it claims a run.
+        Ok(())
+    }
+
+    /// Loads the stored state that the worker needs before it claims a run, and assembles the state that its tasks
+    /// share.
+    async fn into_shared(
+        self,
+        worker: WorkerId,
+        limits: BTreeMap<&'static str, Declared>,
+        breakers: BTreeMap<&'static str, Breaker>,
+    ) -> Result<Arc<Shared>, BuildError> {
         let now = self.store.now().await?;
         let paused = PausedSagas::default();
         paused.replace(self.store.paused().await?);
@@ -400,8 +436,7 @@ impl EngineBuilder<()> {
         };
         let has_fixed_store_id = !self.profile.creates_store_id && self.random.derives_ids();
         let store_id = if has_fixed_store_id { OnceCell::from(uuid::Uuid::nil()) } else { OnceCell::new() };
-        // Assemble the worker, and a client that shares its writer and leases.
-        let shared = Arc::new(Shared {
+        Ok(Arc::new(Shared {
             writer: Writer::start(self.store.clone()),
             incidents: LocalIncidents::new(self.store.clone()),
             key_forms,
@@ -436,23 +471,22 @@ impl EngineBuilder<()> {
             vitals: Default::default(),
             settings: self.settings,
             profile: self.profile,
-        });
-        if shared.registry.find(RegisteredSaga::needs_store_id).is_some() {
-            shared.load_store_id().await?;
-        }
-        let client = Client {
-            store: shared.store.clone(),
-            writer: shared.writer.clone(),
-            due: shared.due.clone(),
-            completions: shared.completions.clone(),
-            leases: Some(shared.leases.clone()),
-            descriptions: Arc::default(),
-            id_seed: Arc::default(),
-            local_sagas: shared.registry.identities().into(),
-            encoding: shared.encoding.clone(),
-        };
-        once_keys::find_changes(&shared).await;
-        Ok((Worker::new(shared), client, self.notifier))
+        }))
+    }
+}
+
+/// Returns a client that shares the worker's writer and leases.
+fn local_client(shared: &Shared) -> Client {
+    Client {
+        store: shared.store.clone(),
+        writer: shared.writer.clone(),
+        due: shared.due.clone(),
+        completions: shared.completions.clone(),
+        leases: Some(shared.leases.clone()),
+        descriptions: Arc::default(),
+        id_seed: Arc::default(),
+        local_sagas: shared.registry.identities().into(),
+        encoding: shared.encoding.clone(),
     }
 }
 

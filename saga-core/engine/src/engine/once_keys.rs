@@ -53,7 +53,7 @@ pub(crate) async fn find_changes(shared: &Shared) {
     for saga in shared.registry.latest_versions() {
         // The check must not keep a worker from starting, for example while its codec's service is down.
         if !saga.once.is_empty()
-            && let Err(error) = search(shared, saga).await
+            && let Err(error) = compare_with_claims(shared, saga).await
         {
             warn!(saga = saga.definition.name, %error, "could not compare the `once` keys with earlier claims");
         }
@@ -62,7 +62,7 @@ pub(crate) async fn find_changes(shared: &Shared) {
 
 /// Recomputes the keys that the saga's latest runs have claimed, and warns of each step whose key has changed. Also
 /// warns if an ended run has an effect without a claim.
-async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError> {
+async fn compare_with_claims(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError> {
     // A step leaves this set at its first mismatch, so that it is reported at most once.
     let mut unchanged = BTreeSet::from_iter(saga.once.iter().copied());
     let mut unclaimed = None;
@@ -74,27 +74,44 @@ async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError
             // The run is purged, erased or broken.
             Err(_) => continue,
         };
-        let claimed = run.steps().rev().filter(|(call, _)| run.claim(*call).is_some() && !run.is_void(*call));
-        let claimed = Vec::from_iter(claimed.take(SAMPLE as usize));
-        let has_replaced_step = claimed.iter().any(|(_, step)| !current.contains(&step.step.as_str()));
-        let earlier = if has_replaced_step { revision_of(shared, &run).await? } else { None };
-        for (call, step) in claimed {
-            for name in successors(saga, &current, earlier.as_ref(), &run, call) {
-                if unchanged.contains(name) && has_same_key(saga, name, &run, call, step) != Some(true) {
-                    unchanged.remove(name);
-                    if !is_reported(shared, name, &run, call, step).await? {
-                        warn!(run = %id, step = name, "the step does not reproduce the `once` key that this run claimed");
-                        saga.changed_keys.get(name).inspect(|changed| changed.set(id));
-                    }
-                }
-            }
-        }
+        compare_claims_of_run(shared, saga, &current, &run, &mut unchanged).await?;
         if unclaimed.is_none() && run.ended().is_some() && shared.profile.logs_advice {
             unclaimed = unprotected_step(shared, saga, &run).await?.map(|step| (id, step));
         }
     }
     if let Some((run, step)) = unclaimed {
         warn!(%run, step, "runs that ended before the step declared `once` hold no claim");
+    }
+    Ok(())
+}
+
+/// Compares the run's latest claims with the keys that the `current` steps compute from the same inputs. Only the steps
+/// in `unchanged` are compared, and a step whose key differs is removed from that set.
+async fn compare_claims_of_run(
+    shared: &Shared,
+    saga: &RegisteredSaga,
+    current: &[&'static str],
+    run: &Run,
+    unchanged: &mut BTreeSet<&'static str>,
+) -> Result<(), StoreError> {
+    let claimed = run.steps().rev().filter(|(call, _)| run.claim(*call).is_some() && !run.is_void(*call));
+    let claimed = Vec::from_iter(claimed.take(SAMPLE as usize));
+    let has_replaced_step = claimed.iter().any(|(_, step)| !current.contains(&step.step.as_str()));
+    let earlier = if has_replaced_step { revision_of(shared, run).await? } else { None };
+    for (call, step) in claimed {
+        for name in successors(saga, current, earlier.as_ref(), run, call) {
+            if !unchanged.contains(name) || has_same_key(saga, name, run, call, step) {
+                continue;
+            }
+            unchanged.remove(name);
+            if is_reported(shared, name, run, call, step).await? {
+                continue;
+            }
+            warn!(run = %run.id, step = name, "the step does not reproduce the `once` key that this run claimed");
+            if let Some(changed) = saga.changed_keys.get(name) {
+                changed.set(run.id);
+            }
+        }
     }
     Ok(())
 }
@@ -125,8 +142,8 @@ fn successors(
     call: CallNumber,
 ) -> Vec<&'static str> {
     let Some((step, claim)) = run.step(call).zip(run.claim(call)) else { return Vec::new() };
-    if let Some(own) = current.iter().find(|name| **name == step.step) {
-        return vec![own];
+    if let Some(same_step) = current.iter().find(|name| **name == step.step) {
+        return vec![same_step];
     }
     // A step that the run's own code could call is no replacement.
     let is_new = |step: &str| earlier.is_none_or(|earlier| !earlier.steps().contains(step));
@@ -163,18 +180,19 @@ async fn is_reported(
     call: CallNumber,
     step: &StepState,
 ) -> Result<bool, StoreError> {
-    let reports_it = |review: &ReviewRow| {
-        Code::of(&review.last) == Some(Code::OnceKeyChanged)
-            && (&review.saga, review.step.as_deref()) == (&run.saga, Some(name))
-            && review.opened > step.intended
-            && (review.run, review.call) != (run.id, Some(call))
+    let reports_change = |review: &ReviewRow| {
+        let is_of_step = review.saga == run.saga && review.step.as_deref() == Some(name);
+        let is_of_later_call = review.opened > step.intended && (review.run, review.call) != (run.id, Some(call));
+        Code::of(&review.last) == Some(Code::OnceKeyChanged) && is_of_step && is_of_later_call
     };
-    has_opened_since(&*shared.store, step.intended, reports_it).await
+    has_opened_since(&*shared.store, step.intended, reports_change).await
 }
 
-/// Returns `None` if the step `name` cannot read the call's inputs.
-fn has_same_key(saga: &RegisteredSaga, name: &str, run: &Run, call: CallNumber, step: &StepState) -> Option<bool> {
-    Some(once_key_of(saga, name, run, step)? == run.claim(call)?.key)
+/// Returns whether the step `name` computes the key that the call has claimed. A step that cannot read the call's
+/// inputs does not.
+fn has_same_key(saga: &RegisteredSaga, name: &str, run: &Run, call: CallNumber, step: &StepState) -> bool {
+    let Some(once_key) = once_key_of(saga, name, run, step) else { return false };
+    run.claim(call).is_some_and(|claim| once_key == claim.key)
 }
 
 /// Returns the key that the step `name` computes from the inputs of a call, if it can read them.

@@ -67,7 +67,10 @@ impl Declarations {
 
     /// Whether a worker with this saga can execute runs of that name and version.
     pub fn runs(&self, saga: &str, version: u32) -> bool {
-        self.definition.name == saga && (self.definition.version == version || self.continues.contains(&version))
+        if self.definition.name != saga {
+            return false;
+        }
+        self.definition.version == version || self.continues.contains(&version)
     }
 }
 
