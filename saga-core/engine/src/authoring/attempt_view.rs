@@ -4,12 +4,12 @@
 //! A *preset* configures the HTTP client for one provider. An error's *basis* says how far its class can be trusted.
 
 use super::extras::CheckpointType;
-use super::findings::Findings;
+use super::findings::{Findings, claims_absence};
 use crate::key_forms::{AttemptForms, KeyUse};
 use crate::sync::Mutex;
 use saga_model::contract::{Class, Idempotency};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{Author, Basis, CheckResult, Code, FailureReport, cut};
+use saga_model::exchange::{Author, Basis, Code, FailureReport, cut};
 use saga_model::journal::Phase;
 use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget, Operation};
 use saga_store::StoreError;
@@ -73,6 +73,29 @@ pub struct RequestLog {
     pub foreign_not_found: Option<FailureReport>,
 }
 
+impl RequestLog {
+    /// Returns whether an answer of the service, such as a decline, can stand for all requests of the attempt.
+    fn can_answer_be_final(&self, forms: &AttemptForms) -> bool {
+        // The decline of one item says nothing about the others.
+        let has_several_items = self.has_several_writes && forms.used().items;
+        let has_open_request = self.is_unanswered || self.is_pending || self.unanswered_writes > 0;
+        !has_several_items && !has_open_request
+    }
+
+    /// Removes the failures that the client has found in responses, and returns the one that overrides `outcome`.
+    fn take_response_failure(&mut self, outcome: &Outcome) -> Option<FailureReport> {
+        let unread_error = self.unread_errors.drain(..).flatten().next();
+        let foreign_not_found = self.foreign_not_found.take();
+        // The function has not failed, but it has not read an error inside a successful response.
+        let has_failed = matches!(outcome, Outcome::Failed(..) | Outcome::Deferred(..));
+        if unread_error.is_some() && !has_failed {
+            return unread_error;
+        }
+        // A 404 or 410 that is not the service's own does not prove that the effect is absent.
+        if claims_absence(outcome) { foreign_not_found } else { None }
+    }
+}
+
 /// A write that carries an idempotency key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KeyedWrite {
@@ -95,6 +118,9 @@ impl SharedLog {
 
 impl Requests {
     /// Corrects an outcome that claims more than its error and the attempt's requests prove.
+    ///
+    /// For example, a step sends a payment, and then returns a transient error because it cannot save the receipt. That
+    /// class claims that nothing has happened, so it becomes `Unknown`.
     pub(crate) fn correct(
         &self,
         outcome: &mut Outcome,
@@ -103,38 +129,19 @@ impl Requests {
         phase: Phase,
         forms: &AttemptForms,
     ) {
+        note_conflict_in_error_code(outcome, forms);
         // Whether the step's author has read the service's own answer, such as a decline inside a `200 OK`.
         let mut is_explicit = basis == Basis::Answer;
-        // A step may use an SDK instead of our HTTP client. A conflict then shows only in the code of its error.
-        if let Outcome::Failed(report, _) | Outcome::Deferred(report, ..) = outcome
-            && report.class == Class::Unknown
-        {
-            match report.code.as_deref().unwrap_or_default() {
-                code if code == Code::InProgress.name() => forms.note_in_progress(),
-                "http_409" | "http_423" => forms.note_conflict(),
-                _ => {}
-            }
-        }
         if let Some(mut log) = self.log.get().map(SharedLog::lock) {
-            // The decline of one item says nothing about the others.
-            is_explicit &= !(log.has_several_writes && forms.used().items);
-            is_explicit &= !log.is_unanswered && !log.is_pending && log.unanswered_writes == 0;
-            let (has_failed, value) = match outcome {
-                Outcome::Failed(_, value) | Outcome::Deferred(_, value, _) => (true, value.clone()),
-                _ => (false, None),
-            };
-            // Three findings override the outcome: a misuse of the client, an error inside a successful response that
-            // the function has not read, and a claim of "no effect" after a 404 or 410 that was not the service's own.
-            let unread = log.unread_errors.drain(..).flatten().next().filter(|_| !has_failed);
-            let claims_absence = matches!(outcome, Outcome::Undone | Outcome::Found(CheckResult::NotApplied));
-            let unproven = log.foreign_not_found.take().filter(|_| claims_absence);
+            is_explicit &= log.can_answer_be_final(forms);
+            let response_failure = log.take_response_failure(outcome);
             if let Some(report) = log.misuse.take() {
-                *outcome = Outcome::Failed(report, value);
+                replace_with_failure(outcome, report);
                 *author = Author::Engine;
                 return;
             }
-            if let Some(report) = unread.or(unproven) {
-                *outcome = Outcome::Failed(report, value);
+            if let Some(report) = response_failure {
+                replace_with_failure(outcome, report);
                 return;
             }
             log.findings.correct(outcome);
@@ -167,6 +174,28 @@ impl Requests {
     fn possible_effects(&self) -> u32 {
         if self.is_lookup { 0 } else { self.possible_effects.load(Ordering::Relaxed) }
     }
+}
+
+/// A step may use an SDK instead of our HTTP client. A conflict then shows only in the code of its error.
+fn note_conflict_in_error_code(outcome: &Outcome, forms: &AttemptForms) {
+    let (Outcome::Failed(report, _) | Outcome::Deferred(report, ..)) = outcome else { return };
+    if report.class != Class::Unknown {
+        return;
+    }
+    match report.code.as_deref().unwrap_or_default() {
+        code if code == Code::InProgress.name() => forms.note_in_progress(),
+        "http_409" | "http_423" => forms.note_conflict(),
+        _ => {}
+    }
+}
+
+/// Replaces the outcome with a failure. If the function has failed too, the value of its error is kept.
+fn replace_with_failure(outcome: &mut Outcome, report: FailureReport) {
+    let error_value = match &*outcome {
+        Outcome::Failed(_, value) | Outcome::Deferred(_, value, _) => value.clone(),
+        _ => None,
+    };
+    *outcome = Outcome::Failed(report, error_value);
 }
 
 /// A view of the context of a step, a check or an undo.

@@ -69,8 +69,9 @@ impl Findings {
                 _ => {}
             }
         }
-        let claims_absence = matches!(outcome, Outcome::Undone | Outcome::Found(CheckResult::NotApplied));
-        if let Some(search) = self.search.filter(|_| claims_absence) {
+        if claims_absence(outcome)
+            && let Some(search) = self.search
+        {
             let message = "a search has not found the effect, which proves nothing because its index can lag: look in \
                            a list instead";
             let report = Code::SearchMayLag.report(Class::Unknown, message);
@@ -82,4 +83,9 @@ impl Findings {
             };
         }
     }
+}
+
+/// Returns whether the outcome says that the step's effect does not exist: it was undone, or never applied.
+pub(super) fn claims_absence(outcome: &Outcome) -> bool {
+    matches!(outcome, Outcome::Undone | Outcome::Found(CheckResult::NotApplied))
 }
