@@ -29,8 +29,16 @@ pub(crate) use by_number_of_inputs;
 
 /// Generates a method that passes one of a step's functions to an `Attempt`, which calls it if the operation matches.
 ///
-/// The arguments are: the operation that the function serves; its parameters other than the inputs; its return type;
-/// and the adapter that turns its future into an `OperationFuture`.
+/// For example, with the name `work1` and one input, it generates `fn work1(self, function, a)`. If the attempt is for
+/// the operation `$act`, that method reads the input `a` and calls `function(cx, a)`. `Operation::Read` only checks
+/// that the inputs can be read.
+///
+/// The arguments after the name and the inputs are:
+/// - `for $act`: a pattern for the operation that the function serves.
+/// - `=> $cx $made: $Recorded`: the bindings of that pattern that the function gets besides its inputs. Only an undo
+///   has `$made`.
+/// - `answers<..> $Answer`: further type parameters of the method, and the output of the function's future.
+/// - `$prepare`: the adapter that turns that future into an `OperationFuture`.
 macro_rules! offer {
     ($name:ident ($($input:ident: $Input:ident),*)
      for $act:pat => $cx:ident $($made:ident: $Recorded:ty)?, answers<$($generic:ident: $bound:path),*> $Answer:ty, $prepare:expr) => {

@@ -198,7 +198,8 @@ impl AttemptCx {
     /// Returns a context in which the simulator can run the function again, without changing what the attempt records.
     #[must_use]
     pub fn detached(&self) -> AttemptCx {
-        let (forms, reporter) = (Arc::new(self.forms.detached()), Arc::new(self.reporter.detached()));
+        let forms = Arc::new(self.forms.detached());
+        let reporter = Arc::new(self.reporter.detached());
         AttemptCx { forms, reporter, ..self.clone() }
     }
 
@@ -267,7 +268,8 @@ impl<E> UndoCx<E> {
 
     #[doc(hidden)]
     pub fn view(&self) -> AttemptView<'_> {
-        let (key, target) = (&self.attempt.key, self.attempt.target());
+        let key = &self.attempt.key;
+        let target = self.attempt.target();
         AttemptView {
             key,
             effect_key: &self.attempt.effect_key,

@@ -196,7 +196,8 @@ const fn cannot_be_broken(steps: &[&str], waits: &[NodeKind], outline: &str) -> 
     }
     // The loop reads each step's outline. Byte 0 is its class (`i` for irreversible), byte 2 is `-` unless it needs the
     // full check, and the bytes from 3 on stand for its name.
-    let (mut step, mut pivots) = (0, 0);
+    let mut step = 0;
+    let mut pivots = 0;
     while step < steps.len() {
         let [class, _, requires, name @ ..] = steps[step].as_bytes() else { return false };
         // The step requires other steps, is provisional, or its undo expires.

@@ -85,7 +85,8 @@ impl<E> UndoCx<E> {
     fn check_type<T: 'static>(&self) -> Result<(), PlainFailure> {
         match self.requests.checkpoint_type {
             Some(declared) if (declared.id)() != TypeId::of::<T>() => {
-                let (declared, used) = ((declared.name)(), type_name::<T>());
+                let declared = (declared.name)();
+                let used = type_name::<T>();
                 Err(PlainFailure::unknown(format!("the step declares `checkpoint = {declared}`, but uses a `{used}`")))
             }
             _ => Ok(()),

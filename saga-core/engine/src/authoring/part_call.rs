@@ -65,8 +65,8 @@ fn stub_of(exchange: &Exchange, part: TypeId) -> Option<StubFuture> {
         exchange.with_part_stubs(|stubs| stubs.calls.insert(call, part));
         answered(&exchange, call).await;
         // Then request the steps that the stub lists for this call, with empty inputs, and wait for all of them.
-        let (payload, needs, consumes) = (Payload::from_bytes(*b"{}"), Vec::new(), Vec::new());
-        let inputs = WrittenInputs { payload, needs, consumes, callee: None };
+        let payload = Payload::from_bytes(*b"{}");
+        let inputs = WrittenInputs { payload, needs: Vec::new(), consumes: Vec::new(), callee: None };
         let mut steps = Vec::new();
         for name in exchange.with_part_stubs(|stubs| stubs.steps.remove(&call))? {
             steps.push(exchange.ask(RequestKind::Step { name, inputs: inputs.clone() }, &waker));

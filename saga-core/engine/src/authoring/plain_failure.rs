@@ -128,7 +128,8 @@ impl PlainFailure {
     /// Copies everything that the engine reads from another failure.
     #[doc(hidden)]
     pub fn of(failure: &impl Failure) -> PlainFailure {
-        let (retry_after, basis) = (failure.retry_after(), Unstored(failure.__basis().inherited()));
+        let retry_after = failure.retry_after();
+        let basis = Unstored(failure.__basis().inherited());
         let origin = Origin { code: failure.code().map(str::to_owned), reference: failure.reference() };
         let origin = Unstored(Some(Box::new(origin)));
         PlainFailure { class: failure.class(), message: failure.to_string(), retry_after, basis, origin }

@@ -170,7 +170,8 @@ impl Reporter {
 
     fn update(self: &Arc<Self>, change: impl FnOnce(&mut State)) {
         let mut state = self.state.lock();
-        let (is_first, was_stored) = (state.version == 0, state.version == state.stored_version);
+        let is_first = state.version == 0;
+        let was_stored = state.version == state.stored_version;
         state.version += 1;
         state.has_reported = true;
         change(&mut state);
@@ -199,7 +200,7 @@ impl Reporter {
                 if is_outdated && due.is_none() {
                     return Some((state.report.clone(), state.version));
                 }
-                due.filter(|_| is_outdated)
+                if is_outdated { due } else { None }
             };
             match due {
                 Some(due) => drop(tokio::time::timeout_at(due, self.changed.notified()).await),

@@ -216,7 +216,8 @@ pub(crate) fn check_sent_to<S: SagaType, M: Signal>() -> Result<(), NameClash> {
 
 /// Fails if the saga waits for another type with the name of `M`.
 pub(crate) fn check_signal_type<S: SagaType, M: Signal>() -> Result<(), NameClash> {
-    let (sent, of_parts) = (Identity::of::<M>(M::NAME), S::signals_of_parts());
+    let sent = Identity::of::<M>(M::NAME);
+    let of_parts = S::signals_of_parts();
     S::SIGNALS.iter().chain(&of_parts).try_for_each(|awaited| sent.check_apart(awaited.identity, "signal"))
 }
 

@@ -218,7 +218,7 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
         let cx = cx.with_checkpoints(S::EXTRAS.and_then(|extras| extras.checkpoint), phase == Phase::Forward);
         Box::pin(async move {
             let inputs = InputReader::new(cx.run(), &input.inputs, &input.evidence)?;
-            let made = input.made.as_ref().filter(|_| phase == Phase::Undo).map(Payload::read::<S::Output>);
+            let made = if phase == Phase::Undo { input.made.as_ref().map(Payload::read::<S::Output>) } else { None };
             let made = made.transpose().map_err(|source| DecodeError::Input { name: "the recorded output", source })?;
             let act = match phase {
                 Phase::Forward => Operation::Run(&cx),

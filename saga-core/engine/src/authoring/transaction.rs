@@ -59,7 +59,7 @@ where
     T: Send + 'static,
 {
     Box::pin(async move {
-        let is_same_store = cx.store().downcast_ref::<E>().is_some_and(|own| own.is(cx.env()));
+        let is_same_store = cx.store().downcast_ref::<E>().is_some_and(|engine_store| engine_store.is(cx.env()));
         // A unit test has no engine, so the store in its environment is the only one.
         #[cfg(feature = "testing")]
         let is_same_store = match cx.store().downcast_ref::<super::test_hooks::TestStore>() {
@@ -82,7 +82,8 @@ where
         if cx.store().is::<E>() {
             cx.env().set_message_ids(&mut transaction, MessageIds::of_request(cx.run(), cx.view().key.into()));
         }
-        let (store, rollback_store) = (cx.env().clone(), cx.env().clone());
+        let store = cx.env().clone();
+        let rollback_store = cx.env().clone();
         let finish: Finish<T> =
             Box::new(move |transaction, append| Box::pin(async move { store.finish(transaction, append).await }));
         let roll_back: RollBack<T> =
@@ -135,9 +136,9 @@ fn with_failure<T, O, E, F>(worked: Worked<T, Result<O, E>>, convert: impl FnOnc
 /// Rolls back a failed attempt. If the rollback fails, the failure is attributed to the store instead of the step.
 async fn roll_back<T>(Open { transaction, roll_back, .. }: Open<T>, failure: Outcome) -> AttemptResult {
     match (roll_back(transaction).await, failure) {
-        (Err(error), Outcome::Failed(report, own) | Outcome::Deferred(report, own, _)) => {
+        (Err(error), Outcome::Failed(report, error_value) | Outcome::Deferred(report, error_value, _)) => {
             tracing::debug!(target: "saga_core::saga::transaction", %error, "the store failed in the middle of a step");
-            AttemptResult { store_failed: Some(StoreFailure::Within), ..Outcome::Failed(report, own).into() }
+            AttemptResult { store_failed: Some(StoreFailure::Within), ..Outcome::Failed(report, error_value).into() }
         }
         (_, failure) => failure.into(),
     }
@@ -153,23 +154,25 @@ fn no_transaction(cause: NoTransaction) -> AttemptEnd {
     let report = Code::NoTransaction.report(Class::Transient, error.to_string());
     // Other errors are not outages, so waiting for the store would not help.
     let is_outage = matches!(error, StoreError::Unavailable(_) | StoreError::Replaced(_));
-    Ok(AttemptResult {
-        store_failed: is_outage.then_some(StoreFailure::Before),
-        ..Outcome::Failed(report, None).into()
-    })
+    let store_failed = if is_outage { Some(StoreFailure::Before) } else { None };
+    Ok(AttemptResult { store_failed, ..Outcome::Failed(report, None).into() })
 }
 
 /// A store's transaction type. This is a trait because `offer!` accepts only a single path as a bound.
 pub trait Transaction: Send + 'static {}
 impl<T: Send + 'static> Transaction for T {}
 
+// Generated code passes a transactional function to one of these methods. The digits in a name are the function's
+// number of inputs. `offer!` in `arity.rs` explains the syntax.
 impl<'a, S: Step> Attempt<'a, S> {
+    // The step's own function.
     by_number_of_inputs! {
         offer! work0 work1 work2 work3 work4 work5 work6 work7 work8 work9 work10 work11 work12
         for Operation::Run(cx) => cx,
         answers<T: Transaction, Error: IntoFailure<S::Error, ErrorForm>, ErrorForm: Sized> Worked<T, Result<S::Output, Error>>,
         adapt_transactional_step::<S, _, _, _>
     }
+    // An undo that takes the step's output as an `Option`, and so can run if the output is unknown.
     by_number_of_inputs! {
         offer! undo_work0 undo_work1 undo_work2 undo_work3 undo_work4 undo_work5 undo_work6 undo_work7 undo_work8 undo_work9 undo_work10
         undo_work11 undo_work12
@@ -177,6 +180,7 @@ impl<'a, S: Step> Attempt<'a, S> {
         answers<T: Transaction, Error: ReturnedError<ErrorForm>, ErrorForm: Sized> Worked<T, Result<(), Error>>,
         adapt_transactional_undo::<S, _, _, _>
     }
+    // An undo that needs the step's output.
     by_number_of_inputs! {
         offer! undo_made_work0 undo_made_work1 undo_made_work2 undo_made_work3 undo_made_work4 undo_made_work5 undo_made_work6 undo_made_work7
         undo_made_work8 undo_made_work9 undo_made_work10 undo_made_work11 undo_made_work12
