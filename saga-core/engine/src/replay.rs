@@ -75,12 +75,9 @@ impl<S: SagaType> Replay<'_, S> {
                 Ok(run) => {
                     count += 1;
                     let row = &run.row;
-                    let mismatch = self.replay_run(&run).err();
-                    misfits.extend(
-                        mismatch.map(|reason| {
-                            format!("run {} ({}, v{}): {reason}", row.run, row.key, row.definition.version)
-                        }),
-                    );
+                    if let Err(reason) = self.replay_run(&run) {
+                        misfits.push(format!("run {} ({}, v{}): {reason}", row.run, row.key, row.definition.version));
+                    }
                 }
                 Err(reason) => misfits.push(format!("line {number}: {reason}")),
             }
@@ -144,19 +141,20 @@ impl<S: SagaType> Replay<'_, S> {
                 }
                 Some(Next::Diverged(reason)) => return Err(reason),
                 _ => {
-                    let open =
-                        requests.iter().filter_map(|request| Some((request, run.calls.get(request.call.0 as usize)?)));
-                    open.into_iter().try_for_each(|(request, known)| check_open_call(run, request, known))?;
+                    for request in requests.iter() {
+                        if let Some(recorded) = run.calls.get(request.call.0 as usize) {
+                            check_open_call(run, request, recorded)?;
+                        }
+                    }
                     break;
                 }
             }
         }
-        match body.next_call() {
-            next if (next.0 as usize) < run.calls.len() => {
-                Err(format!("the journal has call {next}, but the body does not reach that call"))
-            }
-            _ => Ok(()),
+        let next = body.next_call();
+        if (next.0 as usize) < run.calls.len() {
+            return Err(format!("the journal has call {next}, but the body does not reach that call"));
         }
+        Ok(())
     }
 }
 

@@ -67,7 +67,8 @@ impl Client {
     fn find_blocked_run(&self, row: RunRow, definition: &'static Definition) -> ClientFuture<'_, Option<RunRow>> {
         Box::pin(async move {
             // A run in review becomes due when a decision arrives, and then no longer needs a person.
-            if row.quarantined.is_some() || (row.state == State::Review && row.due.is_none()) {
+            let awaits_decision = row.state == State::Review && row.due.is_none();
+            if row.quarantined.is_some() || awaits_decision {
                 return Ok(Some(row));
             }
             let has_children = definition.children().next().is_some();

@@ -158,10 +158,9 @@ impl Client {
         let mut status = self.with_local_reason(Status::from_row(row, context));
         status.cancellable &= run.is_none_or(|run| run.cause.is_none());
         let awaited_signals = run.map(awaited_signals).unwrap_or_default();
-        let in_review = status.state == State::Review
-            || status.quarantined.is_some()
-            || !awaited_signals.is_empty() && self.asks_a_person(&status).await?;
-        if status.state != State::Review && status.quarantined.is_none() && !status.state.is_terminal() {
+        let is_blocked = status.state == State::Review || status.quarantined.is_some();
+        let in_review = is_blocked || (!awaited_signals.is_empty() && self.asks_a_person(&status).await?);
+        if !is_blocked && !status.state.is_terminal() {
             status.retrying = run.map(Run::failing_calls).unwrap_or_default();
         }
         let omitted_steps = run.map_or(0, |run| run.steps().count()).saturating_sub(RunProgress::MAX_STEPS);

@@ -192,32 +192,44 @@ impl UntypedHandle {
                         if row.state.is_terminal() {
                             return self.ended(row).await;
                         }
-                        if std::mem::replace(&mut run, row.run) != row.run {
+                        if row.run != run {
+                            // A later turn has the key now, so subscribe to that one.
+                            run = row.run;
                             continue;
                         }
                     }
+                    // The run may have ended before the subscription, so have it polled at once. `check` returns only
+                    // if that poll does not succeed in time.
+                    let needs_check = !needs_row && !was_local;
                     tokio::select! {
                         biased;
                         ending = ending => ending,
-                        () = completions.check(run), if !needs_row && !was_local => None,
+                        () = completions.check(run), if needs_check => None,
                         error = completions.poll_store(store, is_local) => return Err(error.into()),
                     }
                 };
-                match ending {
-                    Some(Ending::Local(completion)) => return Ok(completion),
-                    Some(Ending::Stored(mut entry, error)) => {
-                        let encoding = self.client.encoding();
-                        encoding.restore_entries(run, std::slice::from_mut(&mut entry)).await?;
-                        if let Ok(Entry::Ended { end }) = codec::decode(&entry, encoding) {
-                            return Ok(Completion { end, error });
-                        }
-                    }
-                    None => {}
+                if let Some(ending) = ending
+                    && let Some(completion) = self.read_ending(run, ending).await?
+                {
+                    return Ok(completion);
                 }
                 // No readable end has arrived, so the next iteration reads the run's row.
                 needs_row = true;
             }
         })
+    }
+
+    /// Returns `None` if the ending is a stored entry that cannot be decoded as the end of a run.
+    async fn read_ending(&self, run: RunId, ending: Ending) -> Result<Option<Completion>, ClientError> {
+        match ending {
+            Ending::Local(completion) => Ok(Some(completion)),
+            Ending::Stored(mut entry, error) => {
+                let encoding = self.client.encoding();
+                encoding.restore_entries(run, std::slice::from_mut(&mut entry)).await?;
+                let Ok(Entry::Ended { end }) = codec::decode(&entry, encoding) else { return Ok(None) };
+                Ok(Some(Completion { end, error }))
+            }
+        }
     }
 
     async fn ended(&self, row: RunRow) -> Result<Completion, ClientError> {
@@ -230,12 +242,12 @@ impl UntypedHandle {
     /// Returns the row of the run, or of the turn that currently has its key.
     pub(crate) async fn row(&self) -> Result<RunRow, ClientError> {
         let store = &self.client.store;
-        let own = store.run(self.run).await?;
+        let original = store.run(self.run).await?;
         // The run was purged, and this program's saga is not endless. Another run with its key is then a later turn
         // only if a newer version made the saga endless. Accept that run only if its journal names ours as the first
         // turn.
-        let needs_proof = own.is_none() && !self.saga.is_endless();
-        let row = match own {
+        let needs_proof = original.is_none() && !self.saga.is_endless();
+        let row = match original {
             Some(row) if row.key == self.key => Some(row),
             // The turn has passed its key on, and may have been purged.
             _ => store.find(&self.tenant, &self.key).await?.filter(|row| row.definition.saga == self.definition.saga),
@@ -350,7 +362,8 @@ impl UntypedHandle {
     /// Checks that the item with the deduplication ID `once` is this message, and returns the item's turn. Returns
     /// `None` if the posted item no longer has that ID.
     async fn confirm(&self, posted: (RunId, u64), message: &Message, once: &str) -> Result<Option<RunId>, ClientError> {
-        let (client, (mut run, number)) = (&self.client, posted);
+        let client = &self.client;
+        let (mut run, number) = posted;
         let Some(ids) = client.store.deduplication() else { return Ok(Some(run)) };
         if client.is_about_to_be_rewound(run, number).await? {
             return Err(Refused::Rejected(format!(
@@ -366,9 +379,10 @@ impl UntypedHandle {
             }
             // Retry on the current turn, which is the only one that sees the deduplication IDs of all turns.
             let current = self.row().await?.run;
-            if std::mem::replace(&mut run, current) == current {
+            if current == run {
                 return Ok(None);
             }
+            run = current;
         }
     }
 }

@@ -87,16 +87,18 @@ impl Awaited {
             None => {
                 let pause = PAUSE_PER_RUN.saturating_mul(u32::try_from(self.runs.len()).unwrap_or(u32::MAX));
                 // A timer would round a shorter pause up to a millisecond.
-                let rested =
+                let pause_end =
                     if pause >= Duration::from_millis(1) { self.polled.map(|polled| polled + pause) } else { None };
-                let at = rested.into_iter().chain(self.wakeups.not_before()).fold(now, Instant::max);
+                let at = pause_end.into_iter().chain(self.wakeups.not_before()).fold(now, Instant::max);
                 self.runs.values_mut().for_each(|subscription| subscription.next = subscription.next.min(at));
             }
         }
     }
 
     fn poll_at(&mut self, run: RunId, at: Instant) {
-        self.runs.get_mut(&run).into_iter().for_each(|subscription| subscription.next = at);
+        if let Some(subscription) = self.runs.get_mut(&run) {
+            subscription.next = at;
+        }
     }
 
     /// Returns the runs to poll now, or else the time of the next poll. Runs that are due soon join the batch.
@@ -107,13 +109,15 @@ impl Awaited {
         }
         self.prune();
         self.polled = Some(now);
-        let due = self.runs.iter_mut().filter(|(_, subscription)| subscription.next <= now + subscription.interval / 2);
-        let reschedule = |(run, subscription): (&RunId, &mut Subscription)| {
-            subscription.interval = (subscription.interval * 2).min(max_interval);
-            subscription.next = now + subscription.interval;
-            *run
-        };
-        Ok(due.map(reschedule).collect())
+        let mut due = Vec::new();
+        for (run, subscription) in self.runs.iter_mut() {
+            if subscription.next <= now + subscription.interval / 2 {
+                subscription.interval = (subscription.interval * 2).min(max_interval);
+                subscription.next = now + subscription.interval;
+                due.push(*run);
+            }
+        }
+        Ok(due)
     }
 }
 

@@ -231,7 +231,8 @@ impl Queue {
         let Some((_, period)) = self.limit().rate else { return };
         let latest = Instant::now() + period;
         for (local, stored) in self.state.lock().sent.iter_mut().filter(|(local, _)| *local > latest) {
-            (*local, *stored) = (latest, stored.minus(*local - latest));
+            *stored = stored.minus(*local - latest);
+            *local = latest;
         }
     }
 

@@ -194,10 +194,11 @@ impl Losses {
 
 async fn evidence_of_loss(store: &dyn Store, commit: &Commit, had_outage: bool) -> Result<Option<String>, StoreError> {
     let Commit { run, length, at, is_last } = *commit;
+    let is_absence_suspect = had_outage || !is_last;
     // The commit is lost if its journal has become shorter, or if its run is missing and a deletion is unlikely.
     let found = match store.run(run).await {
         Ok(Some(row)) if row.length < length => row.length,
-        Ok(None) if (had_outage || !is_last) && store.now().await? < at.plus(MIN_RETENTION) => 0,
+        Ok(None) if is_absence_suspect && store.now().await? < at.plus(MIN_RETENTION) => 0,
         Err(error @ StoreError::Unavailable(_)) => return Err(error),
         // An unreadable row must not keep the worker from other runs.
         _ => return Ok(None),

@@ -166,7 +166,8 @@ impl Shared {
 
     /// Requests a stop. A later call replaces the end of the grace period.
     pub(crate) fn stop(&self, until: Instant) {
-        if let (Err(_), Some(before)) = (self.stopping.set(Mutex::new(until)), self.stopping.get()) {
+        let was_stopping = self.stopping.set(Mutex::new(until)).is_err();
+        if was_stopping && let Some(before) = self.stopping.get() {
             *before.lock() = until;
         }
         self.leases.wake_all();

@@ -89,7 +89,8 @@ impl State {
 
     /// Returns how many of the free reserved slots can go to this saga's local or claimed runs.
     fn saga_allowance(&self, saga: &str, is_local: bool) -> usize {
-        let has_rival = self.is_shared || (self.has_local_starts && !is_local);
+        let competes_with_local_starts = self.has_local_starts && !is_local;
+        let has_rival = self.is_shared || competes_with_local_starts;
         if !has_rival {
             return self.free;
         }

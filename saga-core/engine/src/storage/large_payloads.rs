@@ -64,7 +64,8 @@ impl Encoding {
     }
 
     pub(crate) async fn restore_item(&self, run: RunId, item: &mut InboxItem) -> Result<(), LoadError> {
-        let (Some(blobs), number) = (self.blobs(), item.number) else { return Ok(()) };
+        let Some(blobs) = self.blobs() else { return Ok(()) };
+        let number = item.number;
         Box::pin(restore(blobs, run, &mut item.body))
             .await
             .map_err(|error| load_error(error, |why| LoadError::Inbox(number, why)))

@@ -144,7 +144,11 @@ impl Attempt<'_> {
     fn may_be_retried(&self) -> bool {
         let is_in_doubt = self.run.is_in_doubt(self.call);
         let is_idempotent = self.definition.step(self.step()).is_some_and(|step| step.may_be_sent_again());
-        self.phase != Phase::Forward || (self.run.cause.is_none() && (is_idempotent || !is_in_doubt))
+        if self.phase != Phase::Forward {
+            return true;
+        }
+        let is_safe_to_repeat = is_idempotent || !is_in_doubt;
+        self.run.cause.is_none() && is_safe_to_repeat
     }
 
     /// `is_internal` means that the message is the engine's own, and so quotes no value.
@@ -169,7 +173,8 @@ impl Attempt<'_> {
         let resumes = is_internal
             && code.as_deref() == Some(Code::Interrupted.name())
             && self.run.checkpoint(self.call).is_some();
-        if self.phase == Phase::Forward && (report.class == Class::Refused || resumes) {
+        let is_expected = report.class == Class::Refused || resumes;
+        if self.phase == Phase::Forward && is_expected {
             info!(%run, saga, step, call, phase, attempt, class, code, reason, next, retry_in_ms, "attempt failed");
         } else {
             warn!(%run, saga, step, call, phase, attempt, class, code, reason, next, retry_in_ms, "attempt failed");
