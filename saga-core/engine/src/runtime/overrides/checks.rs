@@ -12,46 +12,61 @@ impl Overrides {
         if self.is_empty() {
             return Ok(());
         }
-        // Collects the names and paths that `of` finds in each registered saga. A target must match one of them.
-        let items = |of: &dyn Fn(&RegisteredSaga) -> Vec<(&'static str, String)>| -> Vec<Item> {
-            let of_saga = |own: &RegisteredSaga| {
-                let saga = own.definition.name;
-                of(own).into_iter().map(move |(name, path)| Item { name, path, saga })
-            };
-            registry.sorted().flat_map(of_saga).collect()
-        };
-        let steps = items(&|saga| steps_of(saga.definition).map(|step| (step.name, path_of(step))).collect());
+        self.check_policies(registry)?;
+        self.check_owners(registry)?;
+        self.check_limits_and_breakers(registry)?;
+        for saga in registry.sorted() {
+            self.check_steps(registry, saga.definition, &mut vec![], saga.definition)?;
+        }
+        Ok(())
+    }
+
+    /// Checks that each policy refers to one step, and suits every registered version of that step.
+    fn check_policies(&self, registry: &Registry) -> Result<(), Rejected> {
+        let steps = items(registry, |saga| steps_of(saga.definition).map(|step| (step.name, path_of(step))).collect());
         for (target, policy) in &self.steps {
             target.check_among("step", &steps)?;
             let all = registry.sorted().flat_map(|saga| steps_of(saga.definition));
             let versions: Vec<_> = all.filter(|step| target.is_step(step)).collect();
             policy.check_applies(&versions).map_err(|reason| target.rejected("step", reason))?;
-            policy.owner.iter().try_for_each(|owner| check_owner("step", target, owner))?;
+            if let Some(owner) = &policy.owner {
+                check_owner("step", target, owner)?;
+            }
         }
-        let sagas = items(&|saga| vec![(saga.definition.name, saga.identity.path().to_owned())]);
-        let asked = items(&|saga| saga.asked.iter().map(|it| (it.name, it.identity.path().to_owned())).collect());
-        for (kind, owners, items) in [("saga", &self.sagas, sagas), ("signal with `ask`", &self.signals, asked)] {
+        Ok(())
+    }
+
+    /// Checks the owners of sagas and of signals.
+    fn check_owners(&self, registry: &Registry) -> Result<(), Rejected> {
+        let sagas = items(registry, |saga| vec![(saga.definition.name, saga.identity.path().to_owned())]);
+        let signals = items(registry, |saga| {
+            saga.asked.iter().map(|signal| (signal.name, signal.identity.path().to_owned())).collect()
+        });
+        for (kind, owners, known) in [("saga", &self.sagas, sagas), ("signal with `ask`", &self.signals, signals)] {
             for (target, owner) in owners {
-                target.check_among(kind, &items)?;
+                target.check_among(kind, &known)?;
                 check_owner(kind, target, owner)?;
             }
         }
-        let limits = items(&|saga| {
+        Ok(())
+    }
+
+    fn check_limits_and_breakers(&self, registry: &Registry) -> Result<(), Rejected> {
+        let used_limits = items(registry, |saga| {
             let limits = steps_of(saga.definition).filter_map(|step| self.limit_of(saga, step));
             limits.map(|limit| (limit.name, limit.name.to_owned())).collect()
         });
-        let breakers = items(&|saga| {
+        let used_breakers = items(registry, |saga| {
             let breakers = steps_of(saga.definition).filter_map(|step| self.breaker_of(saga, step));
             breakers.map(|breaker| (breaker.name, breaker.name.to_owned())).collect()
         });
-        let limits = self.limits.iter().map(|limit| ("limit", limit.name, limit.flaw(), &limits));
-        let breakers = self.breakers.iter().map(|breaker| ("breaker", breaker.name, breaker.flaw(), &breakers));
-        for (kind, name, flaw, declared) in limits.chain(breakers) {
-            let target = Target(name.to_owned());
-            target.check_among(kind, declared)?;
-            flaw.map_or(Ok(()), |flaw| Err(target.rejected(kind, flaw)))?;
+        for limit in &self.limits {
+            check_replacement("limit", limit.name, limit.flaw(), &used_limits)?;
         }
-        registry.sorted().try_for_each(|saga| self.check_steps(registry, saga.definition, &mut vec![], saga.definition))
+        for breaker in &self.breakers {
+            check_replacement("breaker", breaker.name, breaker.flaw(), &used_breakers)?;
+        }
+        Ok(())
     }
 
     /// Checks the steps of `member` and its descendants, which the deadline of `root` can undo.
@@ -72,9 +87,36 @@ impl Overrides {
         }
         // The deadline of `root` does not undo a detached child. `Definition::step` returns `None` for those.
         for child in member.children().filter(|child| member.step(child.name).is_some()) {
-            self.check_steps(registry, root, visited, registry.serving(child).map_or(child, |saga| saga.definition))?;
+            let executed = registry.serving(child).map_or(child, |saga| saga.definition);
+            self.check_steps(registry, root, visited, executed)?;
         }
         Ok(())
+    }
+}
+
+/// Collects the names and paths that `find` returns for each registered saga. A target must match one of them.
+fn items(registry: &Registry, find: impl Fn(&RegisteredSaga) -> Vec<(&'static str, String)>) -> Vec<Item> {
+    let mut items = Vec::new();
+    for saga in registry.sorted() {
+        for (name, path) in find(saga) {
+            items.push(Item { name, path, saga: saga.definition.name });
+        }
+    }
+    items
+}
+
+/// Fails if no step uses the limit or breaker `name`, or if its new values have a `flaw`.
+fn check_replacement(
+    kind: &'static str,
+    name: &str,
+    flaw: Option<impl Into<String>>,
+    used: &[Item],
+) -> Result<(), Rejected> {
+    let target = Target(name.to_owned());
+    target.check_among(kind, used)?;
+    match flaw {
+        Some(flaw) => Err(target.rejected(kind, flaw)),
+        None => Ok(()),
     }
 }
 
@@ -96,7 +138,8 @@ fn check_times(saga: &Definition, declared: &StepContract, tuned: StepContract) 
         }
     }
     let has_changed = (retry, within) != (declared.retry, declared.within);
-    if has_changed && retry.times > 1 && within.is_some_and(|within| retry.base >= within) {
+    let first_retry_is_too_late = retry.times > 1 && within.is_some_and(|within| retry.base >= within);
+    if has_changed && first_retry_is_too_late {
         warn!(saga = saga.name, step, "the first retry delay leaves no time for a retry within the total timeout");
     }
     Ok(())

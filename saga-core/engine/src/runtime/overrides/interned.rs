@@ -20,11 +20,12 @@ impl<T: PartialEq> Pool<T> {
 
     pub(super) fn intern(&self, value: T) -> &'static T {
         let mut values = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        values.iter().copied().find(|known| **known == value).unwrap_or_else(|| {
-            let value = &*Box::leak(Box::new(value));
-            values.push(value);
-            value
-        })
+        if let Some(known) = values.iter().copied().find(|known| **known == value) {
+            return known;
+        }
+        let leaked = &*Box::leak(Box::new(value));
+        values.push(leaked);
+        leaked
     }
 
     /// Returns `original` if it equals `value`, so that only changed values are kept.

@@ -78,29 +78,40 @@ impl Overrides {
         }
         let owner = |saga: &Definition| owners.get(saga.name).copied().unwrap_or(saga.owner);
         for saga in registry.sagas.values_mut().map(Arc::make_mut) {
-            for step in steps_of(saga.definition) {
-                if let Some(breaker) = self.breaker_of(saga, step) {
-                    saga.steps.extras.entry(step.name).or_default().breaker = Some(breaker);
-                }
-                if let Some(limit) = self.limit_of(saga, step) {
-                    let extras = saga.steps.extras.entry(step.name).or_default();
-                    // The `limit_key` belongs to the declared limit. It must not divide another one.
-                    let is_same = extras.limit.is_some_and(|declared| declared.name == limit.name);
-                    if !is_same {
-                        extras.limit_key = None;
-                    }
-                    extras.limit = Some(limit);
-                }
-            }
-            saga.limited = saga.steps.names_with(|extras| extras.limit.is_some());
-            for signal in saga.signals.iter_mut().filter(|signal| signal.form.ask.is_some()) {
-                let found = self.signals.iter().rfind(|(target, _)| target.is(signal.name, signal.identity.path()));
-                signal.form.ask = found.map(|(_, owner)| intern(owner)).or(signal.form.ask);
-            }
-            saga.asked = asked(&saga.signals);
+            self.apply_limits_and_breakers(saga);
+            self.apply_signal_owners(saga);
             saga.has_configured_owner = owners.contains_key(saga.definition.name);
             Rewrite { contract: &|step| self.contract_of(step), owner: &owner }.saga(saga);
         }
+    }
+
+    fn apply_limits_and_breakers(&self, saga: &mut RegisteredSaga) {
+        for step in steps_of(saga.definition) {
+            if let Some(breaker) = self.breaker_of(saga, step) {
+                saga.steps.extras.entry(step.name).or_default().breaker = Some(breaker);
+            }
+            if let Some(limit) = self.limit_of(saga, step) {
+                let extras = saga.steps.extras.entry(step.name).or_default();
+                // The `limit_key` belongs to the declared limit. It must not divide another one.
+                let is_same = extras.limit.is_some_and(|declared| declared.name == limit.name);
+                if !is_same {
+                    extras.limit_key = None;
+                }
+                extras.limit = Some(limit);
+            }
+        }
+        saga.limited = saga.steps.names_with(|extras| extras.limit.is_some());
+    }
+
+    /// Replaces the owner in each signal's `ask`. A signal that declares no `ask` does not get one.
+    fn apply_signal_owners(&self, saga: &mut RegisteredSaga) {
+        for signal in saga.signals.iter_mut().filter(|signal| signal.form.ask.is_some()) {
+            let latest = self.signals.iter().rfind(|(target, _)| target.is(signal.name, signal.identity.path()));
+            if let Some((_, owner)) = latest {
+                signal.form.ask = Some(intern(owner));
+            }
+        }
+        saga.asked = asked(&saga.signals);
     }
 }
 

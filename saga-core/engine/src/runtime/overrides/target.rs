@@ -59,8 +59,9 @@ impl Target {
             return Err(self.rejected(kind, format!("the engine has no such {kind}\nnote: it has {known}")));
         }
         // The name is unambiguous if one saga, across its versions, has every path that matches.
-        let has = |saga, item: &Item| found.iter().any(|own| own.saga == saga && own.path == item.path);
-        if found.iter().any(|one| found.iter().all(|other| has(one.saga, other))) {
+        let has_path = |saga: &str, path: &str| found.iter().any(|item| item.saga == saga && item.path == path);
+        let has_every_path = |saga: &str| found.iter().all(|item| has_path(saga, &item.path));
+        if found.iter().any(|item| has_every_path(item.saga)) {
             return Ok(());
         }
         let paths = list(found.iter().map(|item| &*item.path));
