@@ -24,6 +24,11 @@ use tokio::time::Instant;
 /// The maximum length of [`Usage::expiries`]. If there are more attempts, adjacent ones share an element.
 const MAX_EXPIRIES: usize = 32;
 
+/// A worker holds at most one in this many of a limit's permits as spare ones, and at most [`MAX_SPARES`].
+const SPARE_ONE_IN: usize = 16;
+
+const MAX_SPARES: u32 = 128;
+
 /// A queue gives up its spare permits after this long without a new attempt. It is also how long a report may be delayed
 /// while there are spare permits.
 pub(crate) const SPARES_KEPT: Duration = Duration::from_millis(100);
@@ -141,6 +146,7 @@ struct State {
     next: u64,
     /// Tickets with a lower number have been compared with the free capacity at least once.
     answered: u64,
+    /// The number of admitted attempts that have not ended.
     under_way: u32,
     /// The number of admitted attempts that are not sent yet.
     unsent: u32,
@@ -154,8 +160,12 @@ struct State {
 }
 
 impl State {
+    /// Returns the number of attempts that have joined in quick succession, up to now.
     fn streak(&self, now: Instant) -> u32 {
-        self.streak.filter(|(last, _)| now < *last + SPARES_KEPT).map_or(0, |(_, count)| count)
+        match self.streak {
+            Some((last, count)) if now < last + SPARES_KEPT => count,
+            _ => 0,
+        }
     }
 
     fn undos(&self) -> usize {
@@ -167,16 +177,55 @@ impl State {
     fn pop_next(&mut self) -> Option<Option<Arc<HeldLease>>> {
         let mut next = *self.waiting.first_key_value()?.0;
         self.turn += 1;
-        if next.rank != Rank::Undo && self.turn.is_multiple_of(OLDEST_ONE_IN) {
-            let firsts = Rank::all().filter_map(|rank| self.waiting.range(Position::first_of(rank)..).next());
-            next = firsts.map(|(first, _)| *first).min_by_key(|first| first.since).unwrap_or(next);
+        let is_turn_of_oldest = self.turn.is_multiple_of(OLDEST_ONE_IN);
+        if is_turn_of_oldest && next.rank != Rank::Undo {
+            next = self.oldest().unwrap_or(next);
         }
         self.waiting.remove(&next)
+    }
+
+    /// Returns the attempt that has waited longest, whatever its rank.
+    fn oldest(&self) -> Option<Position> {
+        let first_of_each_rank = Rank::all().filter_map(|rank| self.waiting.range(Position::first_of(rank)..).next());
+        first_of_each_rank.map(|(first, _)| *first).min_by_key(|first| first.since)
+    }
+
+    /// Returns the sent attempts in at most [`MAX_EXPIRIES`] groups. Each group expires with its last attempt.
+    fn expiries(&self) -> Vec<(Timestamp, u32)> {
+        let sent = self.sent.len();
+        let group_size = sent.div_ceil(MAX_EXPIRIES).max(1);
+        let expiry_of_group = |first: usize| {
+            let size = group_size.min(sent - first);
+            let (_, until) = self.sent[first + size - 1];
+            (until, saturating_u32(size))
+        };
+        (0..sent).step_by(group_size).map(expiry_of_group).collect()
+    }
+
+    /// Wakes the runs whose attempts an exchange has refused for the first time. `issued` is the number of tickets that
+    /// the exchange knew of.
+    fn wake_newly_refused(&mut self, issued: u64) {
+        let new_tickets = self.answered..issued;
+        if new_tickets.is_empty() {
+            return;
+        }
+        self.answered = issued;
+        for (position, lease) in &self.waiting {
+            if new_tickets.contains(&position.number)
+                && let Some(lease) = lease
+            {
+                lease.changed.notify_one();
+            }
+        }
     }
 
     fn are_spares_valid(&self, now: Instant) -> bool {
         self.confirmed.is_some_and(|confirmed| now < confirmed + 3 * SPARES_KEPT)
     }
+}
+
+fn saturating_u32(count: usize) -> u32 {
+    u32::try_from(count).unwrap_or(u32::MAX)
 }
 
 /// One attempt's place in the queue, and later its permit. Dropping the ticket gives up either.
@@ -186,6 +235,7 @@ pub(crate) struct Ticket {
     is_sent: AtomicBool,
 }
 
+/// The state of a queue at the start of an exchange.
 pub(crate) struct Snapshot {
     pub(crate) usage: Usage,
     /// When the usage next changes because a sent attempt stops counting against the rate.
@@ -201,8 +251,14 @@ pub(crate) struct Snapshot {
 
 impl Queue {
     pub(crate) fn new(id: QueueId, limit: Limit) -> Arc<Queue> {
-        let (state, changed, stored, proxy_granted) = Default::default();
-        Arc::new(Queue { id, limit: Mutex::new(limit), state, changed, stored, proxy_granted })
+        Arc::new(Queue {
+            id,
+            limit: Mutex::new(limit),
+            state: Mutex::default(),
+            changed: Notify::new(),
+            stored: Notify::new(),
+            proxy_granted: Notify::new(),
+        })
     }
 
     pub(crate) fn limit(&self) -> Limit {
@@ -210,7 +266,8 @@ impl Queue {
     }
 
     pub(crate) fn set_limit(&self, limit: Limit) {
-        if std::mem::replace(&mut *self.limit.lock(), limit) != limit {
+        let previous = std::mem::replace(&mut *self.limit.lock(), limit);
+        if previous != limit {
             self.drop_spares();
             self.shorten_expiries();
             self.changed.notify_one();
@@ -239,7 +296,13 @@ impl Queue {
     /// Returns the most attempts that the limit can admit at once.
     pub(crate) fn burst(&self) -> usize {
         let limit = self.limit();
-        limit.max_concurrent.into_iter().chain(limit.rate.map(|(max, _)| max)).min().unwrap_or(1) as usize
+        let burst = match (limit.max_concurrent, limit.rate) {
+            (Some(concurrent), Some((per_period, _))) => concurrent.min(per_period),
+            (Some(concurrent), None) => concurrent,
+            (None, Some((per_period, _))) => per_period,
+            (None, None) => 1,
+        };
+        burst as usize
     }
 
     /// Returns how many attempts the queue can be expected to admit within [`RECENT`].
@@ -274,7 +337,7 @@ impl Queue {
         if self.limit().rate.is_some_and(|(_, period)| period > LONGEST_PERIOD_WITH_SPARES) {
             return 0;
         }
-        u32::try_from(self.burst() / 16).unwrap_or(u32::MAX).min(128)
+        u32::try_from(self.burst() / SPARE_ONE_IN).unwrap_or(u32::MAX).min(MAX_SPARES)
     }
 
     /// Requests an exchange, unless there are enough spare permits. Then the next exchange is due soon anyway.
@@ -308,20 +371,13 @@ impl Queue {
         let needs_spares = is_busy && state.spares <= self.max_spares() / 2;
         let wanted_spares = if needs_spares { self.max_spares() - state.spares } else { 0 };
         while state.sent.pop_front_if(|(until, _)| *until <= now).is_some() {}
-        let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
-        let sent = state.sent.len();
-        // Report the sent attempts in at most `MAX_EXPIRIES` groups. Each group expires with its last attempt.
-        let group = state.sent.len().div_ceil(MAX_EXPIRIES).max(1);
-        let expiry = |first: usize| {
-            let size = group.min(sent - first);
-            (state.sent[first + size - 1].1, count(size))
-        };
         let undos = state.undos();
+        let has_rate = self.limit().rate.is_some();
         let usage = Usage {
             under_way: state.under_way + state.spares,
-            recent: self.limit().rate.map_or(0, |_| state.unsent + state.spares + count(sent)),
-            waiting: [undos, state.waiting.len() - undos].map(count),
-            expiries: (0..sent).step_by(group).map(expiry).collect(),
+            recent: if has_rate { state.unsent + state.spares + saturating_u32(state.sent.len()) } else { 0 },
+            waiting: [undos, state.waiting.len() - undos].map(saturating_u32),
+            expiries: state.expiries(),
         };
         Snapshot {
             usage,
@@ -340,21 +396,21 @@ impl Queue {
         state.spares += spares;
         state.confirmed = Some(snapshot.taken_at);
         for admitted in 0..attempts + state.spares {
-            let Some(run) = state.pop_next() else { break };
+            let Some(lease) = state.pop_next() else { break };
             // Once the granted permits are used up, each further attempt takes a spare one.
-            state.spares -= u32::from(admitted >= attempts);
+            if admitted >= attempts {
+                state.spares -= 1;
+            }
             state.under_way += 1;
             state.unsent += 1;
             state.admitted.push_back(Instant::now());
-            run.as_ref().map_or(&self.proxy_granted, |run| &run.changed).notify_one();
+            match &lease {
+                Some(lease) => lease.changed.notify_one(),
+                None => self.proxy_granted.notify_one(),
+            }
         }
         state.admitted.drain(..state.admitted.len().saturating_sub(MAX_QUEUE_LEN));
-        let new = state.answered..snapshot.issued;
-        if !new.is_empty() {
-            state.answered = new.end;
-            let refused = state.waiting.iter().filter(|(position, _)| new.contains(&position.number));
-            refused.filter_map(|(_, run)| run.as_ref()).for_each(|run| run.changed.notify_one());
-        }
+        state.wake_newly_refused(snapshot.issued);
     }
 }
 
@@ -401,7 +457,10 @@ impl Ticket {
     /// Records that the attempt is sent. `now` is the time by the store's clock.
     pub(crate) fn send(&self, now: Timestamp) {
         let mut state = self.queue.state.lock();
-        state.unsent -= u32::from(!self.is_sent.swap(true, Ordering::Relaxed));
+        let was_sent = self.is_sent.swap(true, Ordering::Relaxed);
+        if !was_sent {
+            state.unsent -= 1;
+        }
         if let Some((_, period)) = self.queue.limit().rate {
             state.sent.push_back((Instant::now() + period, now.plus(period)));
             self.queue.report_change(&state);
@@ -412,9 +471,12 @@ impl Ticket {
 impl Drop for Ticket {
     fn drop(&mut self) {
         let mut state = self.queue.state.lock();
-        if state.waiting.remove(&self.position).is_none() {
+        let was_granted = state.waiting.remove(&self.position).is_none();
+        if was_granted {
             state.under_way -= 1;
-            state.unsent -= u32::from(!*self.is_sent.get_mut());
+            if !*self.is_sent.get_mut() {
+                state.unsent -= 1;
+            }
         }
         self.queue.report_change(&state);
     }

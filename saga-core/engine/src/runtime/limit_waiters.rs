@@ -35,7 +35,8 @@ pub(crate) fn prefix_of(QueueId { limit, key }: &QueueId) -> String {
 
 /// Returns the prefix of the registers of one rank in a queue.
 pub(crate) fn prefix_of_rank(queue: &QueueId, rank: Rank) -> String {
-    format!("{}{} ", prefix_of(queue), Rank::all().take_while(|earlier| *earlier < rank).count())
+    let rank_index = Rank::all().take_while(|earlier| *earlier < rank).count();
+    format!("{}{rank_index} ", prefix_of(queue))
 }
 
 impl QueuePlace for Waiter {

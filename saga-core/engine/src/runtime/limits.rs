@@ -27,6 +27,7 @@ struct State {
 }
 
 impl State {
+    /// Returns the limit of a queue: the setting for its key, or else the one for the whole limit, or else `declared`.
     fn effective(&self, declared: Limit, id: &QueueId) -> Limit {
         let setting = self.settings.get(id).or_else(|| self.settings.get(&QueueId::new(&id.limit, None)));
         setting.map_or(declared, |size| size.of(declared.name))
@@ -43,8 +44,8 @@ pub(crate) struct Limits {
 
 impl Limits {
     pub(crate) fn new(declared: BTreeMap<&'static str, Declared>) -> Limits {
-        let (state, opened, reserved) = Default::default();
-        let limits = Limits { declared, state, opened, reserved };
+        let limits =
+            Limits { declared, state: Mutex::default(), opened: Notify::new(), reserved: ReservedTickets::default() };
         for name in limits.declared.keys() {
             limits.open(&QueueId::new(name, None));
         }
@@ -64,6 +65,7 @@ impl Limits {
         self.declared.values().filter(|declared| declared.has_keys).map(|declared| declared.limit.name)
     }
 
+    /// Returns the declaration of a queue's limit, unless only one of the two has a key.
     fn declared(&self, id: &QueueId) -> Option<Limit> {
         let declared = self.declared.get(id.limit.as_str())?;
         if declared.has_keys == id.key.is_some() { Some(declared.limit) } else { None }
@@ -116,14 +118,17 @@ impl Limits {
             return Ok(());
         }
         let Some(registers) = store.registers() else { return Ok(()) };
-        let settings = LimitSetting::read_all(registers).await?.into_iter();
-        let settings = settings.map(|setting| (QueueId::new(&setting.limit, setting.key.as_deref()), setting.size));
-        let settings = settings.collect();
+        let mut settings = BTreeMap::new();
+        for setting in LimitSetting::read_all(registers).await? {
+            settings.insert(QueueId::new(&setting.limit, setting.key.as_deref()), setting.size);
+        }
         let state = &mut *self.state.lock();
         if state.settings != settings {
             state.settings = settings;
             for (id, queue) in &state.queues {
-                self.declared(id).into_iter().for_each(|declared| queue.set_limit(state.effective(declared, id)));
+                if let Some(declared) = self.declared(id) {
+                    queue.set_limit(state.effective(declared, id));
+                }
             }
         }
         Ok(())

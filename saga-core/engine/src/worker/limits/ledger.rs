@@ -56,6 +56,16 @@ struct Share {
     is_lost: bool,
 }
 
+/// The result of distributing a limit's free capacity among all waiting workers.
+struct Distribution {
+    /// The shares of the workers that are not silent, including their new permits.
+    shares: BTreeMap<String, Share>,
+    /// The value of `Ledger::turn` after the last permit.
+    turn: u64,
+    /// The number of permits for the calling worker.
+    granted: u32,
+}
+
 impl Ledger {
     pub(super) fn is_empty(&self) -> bool {
         self.shares.is_empty()
@@ -75,7 +85,9 @@ impl Ledger {
     pub(super) fn expire(&mut self, limit: &Limit, me: Option<&str>, now: Timestamp) {
         let period = limit.rate.map_or(Duration::ZERO, |(_, period)| period);
         let others = self.shares.iter_mut().filter(|(worker, _)| Some(worker.as_str()) != me);
-        others.for_each(|(_, share)| share.expire(limit, now));
+        for (_, share) in others {
+            share.expire(limit, now);
+        }
         self.shares.retain(|_, share| {
             let has_lapsed = share.is_lost && now.since(share.at) >= period;
             share.usage != Usage::default() && !has_lapsed
@@ -93,8 +105,10 @@ impl Ledger {
 
     /// If the rate is used up by attempts with known send times, returns when the first of them stops counting.
     pub(super) fn exhausted_until(&self, limit: &Limit) -> Option<Timestamp> {
+        let (max_per_period, _) = limit.rate?;
         let expiries = || self.shares.values().flat_map(|share| &share.usage.expiries);
-        let is_exhausted = expiries().map(|(_, count)| *count).fold(0, u32::saturating_add) >= limit.rate?.0;
+        let sent = expiries().map(|(_, count)| *count).fold(0, u32::saturating_add);
+        let is_exhausted = sent >= max_per_period;
         if is_exhausted { expiries().map(|(until, _)| *until).min() } else { None }
     }
 
@@ -117,30 +131,9 @@ impl Ledger {
         let served = before.as_ref().map_or(self.turn + 1, |share| share.served);
         self.shares.insert(me.to_owned(), Share { usage: usage.clone(), at: now, served, is_lost: false });
 
-        let free = self.free_capacity(limit);
-        // Distribute all free capacity in a copy of the shares, and store only this worker's share. Other workers take
-        // theirs at their next exchange.
-        let mut dealt = self.shares.clone();
-        dealt.retain(|_, share| !share.is_silent(now));
-        let mut turn = self.turn + 1;
-        let mut granted = 0;
-        for _ in 0..free {
-            // `waiting[0]` counts undos, and `waiting[1]` other attempts. `false` sorts first, so workers with a
-            // waiting undo go first, and among equals the one that was served longest ago.
-            let waiting = dealt.iter_mut().filter(|(_, share)| share.usage.waiting != [0, 0]);
-            let Some((worker, share)) = waiting.min_by_key(|(_, share)| (share.usage.waiting[0] == 0, share.served))
-            else {
-                break;
-            };
-            turn += 1;
-            share.served = turn;
-            // The permit goes to an undo if one waits, and otherwise to another attempt.
-            share.usage.waiting[usize::from(share.usage.waiting[0] == 0)] -= 1;
-            share.usage.under_way += 1;
-            share.usage.recent += u32::from(limit.rate.is_some());
-            granted += u32::from(worker == me);
-        }
-        let Some(mut mine) = dealt.remove(me) else { return 0 };
+        // Store only this worker's part of the distribution. Other workers take theirs at their next exchange.
+        let Distribution { mut shares, turn, granted } = self.distribute(limit, me, now);
+        let Some(mut mine) = shares.remove(me) else { return 0 };
         if granted > 0 {
             self.turn = turn;
         }
@@ -162,6 +155,28 @@ impl Ledger {
             self.shares.insert(me.to_owned(), mine);
         }
         granted
+    }
+
+    /// Distributes all free capacity, one permit at a time, in a copy of the shares.
+    fn distribute(&self, limit: &Limit, me: &str, now: Timestamp) -> Distribution {
+        let mut shares = self.shares.clone();
+        shares.retain(|_, share| !share.is_silent(now));
+        let mut turn = self.turn + 1;
+        let mut granted = 0;
+        for _ in 0..self.free_capacity(limit) {
+            // `false` sorts first, so workers with a waiting undo go first, and among equals the one that was served
+            // longest ago.
+            let waiting = shares.iter_mut().filter(|(_, share)| share.usage.is_waiting());
+            let next = waiting.min_by_key(|(_, share)| (!share.has_waiting_undo(), share.served));
+            let Some((worker, share)) = next else { break };
+            turn += 1;
+            share.served = turn;
+            share.admit_one(limit);
+            if worker == me {
+                granted += 1;
+            }
+        }
+        Distribution { shares, turn, granted }
     }
 
     /// Returns how many more attempts both the concurrency limit and the rate allow.
@@ -194,12 +209,33 @@ impl Ledger {
         let share = self.shares.entry(me.to_owned()).or_insert(new);
         share.at = now;
         share.usage.under_way += wanted;
-        share.usage.recent += limit.rate.map_or(0, |_| wanted);
+        if limit.rate.is_some() {
+            share.usage.recent += wanted;
+        }
         wanted
     }
 }
 
 impl Share {
+    fn has_waiting_undo(&self) -> bool {
+        let [undos, _] = self.usage.waiting;
+        undos > 0
+    }
+
+    /// Gives a permit to a waiting undo if there is one, and otherwise to another waiting attempt.
+    fn admit_one(&mut self, limit: &Limit) {
+        let [undos, others] = &mut self.usage.waiting;
+        if *undos > 0 {
+            *undos -= 1;
+        } else {
+            *others -= 1;
+        }
+        self.usage.under_way += 1;
+        if limit.rate.is_some() {
+            self.usage.recent += 1;
+        }
+    }
+
     /// Drops attempts that no longer count against the rate. Other workers do this, as the share's worker may be dead.
     fn expire(&mut self, limit: &Limit, now: Timestamp) {
         // The period may have been shortened since the report.

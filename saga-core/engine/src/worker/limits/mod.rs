@@ -174,7 +174,8 @@ async fn wait_or_close(
 
 /// Returns the time until the next exchange, assuming that nothing changes in this worker.
 fn next_exchange(shared: &Shared, queue: &Queue, usage: &Usage, reply: &Reply) -> Option<Duration> {
-    if !usage.is_waiting() || reply.is_only_user {
+    let waits_for_other_workers = usage.is_waiting() && !reply.is_only_user;
+    if !waits_for_other_workers {
         // Keep reporting while an attempt is unsent: if this worker is lost, its last report bounds the send time.
         return if usage.has_unsent() { Some(REPEAT) } else { None };
     }
@@ -183,8 +184,9 @@ fn next_exchange(shared: &Shared, queue: &Queue, usage: &Usage, reply: &Reply) -
     let poll = POLL.saturating_mul(u32::try_from(queues).unwrap_or(u32::MAX)).min(REPEAT);
     let poll = if shared.profile.polls_limits_eagerly { poll.mul_f64(0.5 + shared.random.jitter()) } else { REPEAT };
     // Report again shortly before the rate frees up, so that other workers reserve capacity for this worker.
-    let exhausted = reply.exhausted_until.map(|until| until.since(shared.clock.now()).saturating_sub(2 * REPEAT));
-    Some(exhausted.map_or(poll, |exhausted| exhausted.max(poll)))
+    let Some(exhausted_until) = reply.exhausted_until else { return Some(poll) };
+    let shortly_before = exhausted_until.since(shared.clock.now()).saturating_sub(2 * REPEAT);
+    Some(shortly_before.max(poll))
 }
 
 /// Reports a stopping worker's final usage, so that other workers need not wait to detect that it is gone.
@@ -196,7 +198,12 @@ pub(crate) async fn release_shares(shared: &Shared) {
         let usage = Usage { waiting: [0, 0], ..queue.snapshot().usage };
         let request = Request { usage: &usage, wanted_spares: 0, checks_liveness: false };
         // A queue that has not exchanged yet has nothing to report, and must not overwrite the share of an earlier one.
-        while queue.is_confirmed() && exchange(shared, registers, &queue, request, &mut true).await?.is_none() {}
+        while queue.is_confirmed() {
+            let mut is_restored = true;
+            if exchange(shared, registers, &queue, request, &mut is_restored).await?.is_some() {
+                break;
+            }
+        }
         Ok(())
     };
     // If that fails, the shares are freed like those of a lost worker.

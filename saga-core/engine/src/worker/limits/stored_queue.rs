@@ -188,9 +188,8 @@ impl<'a> Head<'a> {
         };
         let mut ready = BTreeMap::from_iter(self.proxies.extract_if(.., is_ready));
         let waiters = ready.values().map(|proxy| proxy.waiter.clone()).collect();
-        let waiters = Vec::from_iter(
-            still_waiting(&*self.shared.store, self.registers, waiters).await?.into_iter().map(|(waiter, _)| waiter),
-        );
+        let waiting = still_waiting(&*self.shared.store, self.registers, waiters).await?;
+        let waiters = Vec::from_iter(waiting.into_iter().map(|(waiter, _)| waiter));
         // Reserve first, because this worker may take the run right after the wakeup.
         for waiter in &waiters {
             if let Some(proxy) = ready.remove(&waiter.name()) {
@@ -198,11 +197,14 @@ impl<'a> Head<'a> {
                 self.reserved.push((waiter.clone(), Instant::now() + RESERVED));
             }
         }
+        // The remaining proxies belong to runs that no longer wait. Dropping them frees their tickets.
         drop(ready);
         let were_first = wake_all(self.shared, self.registers, &waiters).await?;
-        for (waiter, _) in waiters.iter().zip(were_first).filter(|(_, was_first)| !was_first) {
-            // Another worker has woken the run, and reserves a permit for it.
-            self.shared.limits.reserved.discard(reservation(waiter));
+        for (waiter, was_first) in waiters.iter().zip(were_first) {
+            if !was_first {
+                // Another worker has woken the run, and reserves a permit for it.
+                self.shared.limits.reserved.discard(reservation(waiter));
+            }
         }
         Ok(())
     }
@@ -217,9 +219,9 @@ impl<'a> Head<'a> {
             let is_elsewhere = |row: &RunRow| row.fence != waiter.fence && row.worker.as_ref() != Some(&shared.worker);
             *until <= now || rows.get(&waiter.run).is_none_or(is_elsewhere)
         };
-        self.reserved
-            .extract_if(.., is_over)
-            .for_each(|(waiter, _)| shared.limits.reserved.discard(reservation(&waiter)));
+        for (waiter, _) in self.reserved.extract_if(.., is_over) {
+            shared.limits.reserved.discard(reservation(&waiter));
+        }
         Ok(())
     }
 }

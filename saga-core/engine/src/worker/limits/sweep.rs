@@ -48,8 +48,9 @@ impl LimitSweep {
         for limit in shared.limits.with_keys() {
             for _ in 0..MAX_PAGES {
                 let (has_removed, next) = context.remove_keys(limit, self.next_keys.remove(limit)).await?;
-                self.next_keys.extend(next.map(|next| (limit.to_owned(), next)));
-                if !has_removed || !self.next_keys.contains_key(limit) {
+                let Some(next) = next else { break };
+                self.next_keys.insert(limit.to_owned(), next);
+                if !has_removed {
                     break;
                 }
             }
@@ -78,8 +79,11 @@ impl Context<'_> {
             _ => None,
         };
         let mut queues = BTreeSet::from_iter(waiters.into_iter().map(|waiter| waiter.queue));
-        for open in queues.extract_if(.., |id| shared.limits.is_open(id)) {
-            shared.limits.open(&open).inspect(|queue| queue.stored.notify_one());
+        // This worker already serves its open queues, and only has to read them again.
+        for id in queues.extract_if(.., |id| shared.limits.is_open(id)) {
+            if let Some(queue) = shared.limits.open(&id) {
+                queue.stored.notify_one();
+            }
         }
         let ledgers = Vec::from_iter(queues.iter().map(|id| register_of(registers, id)));
         let ledgers = try_join_all(ledgers.iter().map(Register::read).collect()).await?;
@@ -143,6 +147,7 @@ impl Context<'_> {
                 removals.push(LIMIT_KEY.named::<Ledger>(registers, name).delete(text));
             }
         }
-        Ok((!try_join_all(removals).await?.is_empty(), page.next))
+        let has_removed = !try_join_all(removals).await?.is_empty();
+        Ok((has_removed, page.next))
     }
 }
