@@ -112,6 +112,7 @@ impl Body {
 
     fn advance(&mut self, mut unanswered: PendingRequests) -> BodyState {
         let Some(future) = &mut self.future else { return BodyState::Stuck(BodyFault::NotJournaled.to_string()) };
+        // The driver polls the body again after each answer, so the body needs no waker.
         let polled = catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(&mut Context::from_waker(Waker::noop()))));
         let fault = match polled {
             Ok(Poll::Ready(Ok(returned))) => return BodyState::Returned(returned, self.exchange.next_call()),
@@ -120,6 +121,7 @@ impl Body {
                 return BodyState::Stuck(format!("what the body returned: {error}"));
             }
             Ok(Poll::Pending) => match self.exchange.take_requests(|request| unanswered.push(request)) {
+                // The body is pending without an open request, so it awaits something that the driver cannot answer.
                 Ok(()) if unanswered.is_empty() => BodyFault::NotJournaled,
                 Ok(()) => return BodyState::Pending(unanswered.with_fan_outs(self.exchange.fan_outs())),
                 Err(fault) => fault,

@@ -51,7 +51,9 @@ impl Observations {
             Outage::trip(state, trigger.clone());
         }
         if let Some(outage) = state {
-            self.answered.iter().for_each(|started| outage.add_answer(*started));
+            for started in &self.answered {
+                outage.add_answer(*started);
+            }
         }
     }
 }
@@ -151,8 +153,12 @@ impl BreakerWaiter {
     /// Tenants may have separate accounts, of which only one fails. Probes therefore rotate among them, and earned
     /// passes go first to the tenant that got an answer.
     pub(crate) fn cursor(outage: &Outage) -> String {
-        // `:` sorts after the digits of a time, and before the next section.
-        section(&outage.probed) + if outage.is_probing() { ":" } else { "" }
+        let mut cursor = section(&outage.probed);
+        if outage.is_probing() {
+            // Skip the tenant that was probed last: `:` sorts after the digits of a time, and before the next section.
+            cursor.push(':');
+        }
+        cursor
     }
 }
 

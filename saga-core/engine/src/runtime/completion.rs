@@ -84,14 +84,26 @@ impl Awaited {
     fn apply_updates(&mut self, updates: &Heard, now: Instant) {
         match updates.runs() {
             Some(runs) => runs.iter().for_each(|run| self.poll_at(*run, now)),
-            None => {
-                let pause = PAUSE_PER_RUN.saturating_mul(u32::try_from(self.runs.len()).unwrap_or(u32::MAX));
-                // A timer would round a shorter pause up to a millisecond.
-                let pause_end =
-                    if pause >= Duration::from_millis(1) { self.polled.map(|polled| polled + pause) } else { None };
-                let at = pause_end.into_iter().chain(self.wakeups.not_before()).fold(now, Instant::max);
-                self.runs.values_mut().for_each(|subscription| subscription.next = subscription.next.min(at));
-            }
+            None => self.poll_all_soon(now),
+        }
+    }
+
+    /// Schedules a poll of every run, after an update that does not say which runs it concerns. The poll waits for
+    /// [`PAUSE_PER_RUN`], and for the pause that follows useless wakeups.
+    fn poll_all_soon(&mut self, now: Instant) {
+        let mut at = now;
+        let pause = PAUSE_PER_RUN.saturating_mul(u32::try_from(self.runs.len()).unwrap_or(u32::MAX));
+        // A timer would round a shorter pause up to a millisecond.
+        if pause >= Duration::from_millis(1)
+            && let Some(polled) = self.polled
+        {
+            at = at.max(polled + pause);
+        }
+        if let Some(not_before) = self.wakeups.not_before() {
+            at = at.max(not_before);
+        }
+        for subscription in self.runs.values_mut() {
+            subscription.next = subscription.next.min(at);
         }
     }
 
@@ -150,7 +162,9 @@ impl CompletionWaiters {
         });
         self.subscribed.notify_one();
         tokio::time::sleep(CHECK_TIMEOUT).await;
-        if !self.with(|awaited| awaited.runs.get(&run).is_some_and(|subscription| subscription.awaits_check)) {
+        let is_unanswered =
+            self.with(|awaited| awaited.runs.get(&run).is_some_and(|subscription| subscription.awaits_check));
+        if !is_unanswered {
             std::future::pending().await
         }
     }
@@ -214,7 +228,9 @@ impl CompletionWaiters {
         // If this read fails, each waiter reads its own result, and reports its own error.
         let stored = store.last_entries(ended.clone()).await.unwrap_or_default().into_iter();
         let mut stored: RunMap<_> = stored.map(|(run, entry, error)| (run, Ending::Stored(entry, error))).collect();
-        ended.into_iter().for_each(|run| self.ended(run, stored.remove(&run)));
+        for run in ended {
+            self.ended(run, stored.remove(&run));
+        }
         Ok(())
     }
 }

@@ -26,14 +26,19 @@ pub(crate) struct CrashThrottle {
 
 #[derive(Debug, Default)]
 struct State {
+    /// The throttled attempts that are running.
     in_flight: Vec<Suspect>,
+    /// The refused attempt with the most losses. No throttled attempt with fewer losses may start before it.
     waiting: Option<Suspect>,
 }
 
+/// An attempt that may be the cause of the crashes.
 #[derive(Debug, Clone, Copy)]
 struct Suspect {
     run: RunId,
+    /// The number of its consecutive losses.
     lost: u32,
+    /// The time at which this record expires.
     until: Instant,
 }
 
@@ -49,14 +54,16 @@ impl CrashThrottle {
         }
         let now = Instant::now();
         let mut state = self.state.lock();
-        state.in_flight.retain(|suspect| suspect.until > now && suspect.run != run);
-        state.waiting = state.waiting.filter(|suspect| suspect.until > now && suspect.run != run);
+        let is_live_rival = |suspect: &Suspect| suspect.until > now && suspect.run != run;
+        state.in_flight.retain(is_live_rival);
+        state.waiting = state.waiting.filter(is_live_rival);
         let is_outranked = state.waiting.is_some_and(|first| first.lost > lost);
+        if is_outranked {
+            return false;
+        }
         let max_lost = state.in_flight.iter().map(|suspect| suspect.lost).fold(lost, u32::max);
-        if is_outranked || state.in_flight.len() >= self.max_concurrent(max_lost) {
-            if !is_outranked {
-                state.waiting = Some(Suspect { run, lost, until: now + PRIORITY_TTL });
-            }
+        if state.in_flight.len() >= self.max_concurrent(max_lost) {
+            state.waiting = Some(Suspect { run, lost, until: now + PRIORITY_TTL });
             return false;
         }
         // A crash usually comes early in an attempt, so the attempt blocks others only for a limited time.

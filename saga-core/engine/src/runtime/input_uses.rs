@@ -16,19 +16,22 @@ impl InputUses {
     /// Returns the parameters that reach only inputs that operators see anyway. A parameter with the name of a redacted
     /// value stays hidden, even if the body does not use it.
     pub(super) fn unredacted(self, definition: &Definition) -> BTreeSet<String> {
-        let is_shown = |(step, position): &(usize, usize)| match self.steps.get(*step) {
-            NodeKind::Step(step) => {
-                step.inputs.iter().nth(*position).is_some_and(|input| !step.redacted.contains(&input))
-            }
-            _ => false,
-        };
+        let mut shown = BTreeSet::new();
         if !definition.redacts() {
-            return Default::default();
+            return shown;
         }
-        let shown = self
-            .parameters
-            .iter()
-            .filter(|(name, uses)| uses.iter().all(is_shown) && definition.redactor_of(&[name]).is_none());
-        shown.map(|(name, _)| (*name).to_owned()).collect()
+        for (name, uses) in self.parameters {
+            let reaches_only_shown_inputs = uses.iter().all(|&(step, position)| self.is_shown(step, position));
+            if reaches_only_shown_inputs && definition.redactor_of(&[name]).is_none() {
+                shown.insert((*name).to_owned());
+            }
+        }
+        shown
+    }
+
+    /// Returns whether operators see the input at `position` of the step with this index.
+    fn is_shown(self, index: usize, position: usize) -> bool {
+        let NodeKind::Step(step) = self.steps.get(index) else { return false };
+        step.inputs.iter().nth(position).is_some_and(|input| !step.redacted.contains(&input))
     }
 }

@@ -43,12 +43,14 @@ impl StoreClock {
 #[derive(Debug)]
 pub(crate) struct HeldLease {
     pub(crate) fence: u64,
+    /// The end of the lease on this process's clock, unless it is renewed.
     until: Mutex<Instant>,
     /// When the store confirmed the lease. The response to an earlier renewal request may omit it although it is valid.
     confirmed_at: Mutex<Option<Instant>>,
     lost: AtomicBool,
     /// Whether the commit that creates the run also acquires its `exclusive` key.
     created_with_key: AtomicBool,
+    /// The number of the latest item that is known to be in the run's inbox.
     inbox_last: AtomicU64,
     /// Inbox items that this worker has committed itself, and so need not read.
     delivered: Mutex<Vec<InboxItem>>,
@@ -263,7 +265,9 @@ impl HeldLeases {
             match held.get(&run).filter(|renewed| renewed.fence == lease.fence) {
                 Some(renewed) => {
                     *lease.until.lock() = requested_at + length;
-                    if lease.inbox_last.fetch_max(renewed.inbox_last, Ordering::AcqRel) < renewed.inbox_last {
+                    let known_last = lease.inbox_last.fetch_max(renewed.inbox_last, Ordering::AcqRel);
+                    let has_new_items = renewed.inbox_last > known_last;
+                    if has_new_items {
                         lease.changed.notify_one();
                     }
                 }
@@ -272,6 +276,7 @@ impl HeldLeases {
                     lease.lost.store(true, Ordering::Release);
                     lease.changed.notify_one();
                 }
+                // The store may have answered the renewal before it committed the claim, so this proves nothing.
                 None => {}
             }
         }

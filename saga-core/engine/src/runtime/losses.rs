@@ -57,6 +57,14 @@ impl State {
     }
 }
 
+/// The state that one verification has started from.
+struct Verification {
+    started: Instant,
+    /// The commits to look for, oldest first.
+    commits: Vec<Commit>,
+    had_outage: bool,
+}
+
 /// One worker's knowledge of lost commits.
 pub(crate) struct Losses {
     /// `None` for a custom store without registers, and without [`Profile::detects_losses`].
@@ -107,7 +115,8 @@ impl Losses {
     pub(crate) fn note_commit(&self, commit: Commit) {
         let mut state = self.state.lock();
         let now = Instant::now();
-        let follows_pause = now.duration_since(std::mem::replace(&mut state.seen, now)) >= PAUSE;
+        let follows_pause = now.duration_since(state.seen) >= PAUSE;
+        state.seen = now;
         let previous = state.latest.replace(commit);
         if follows_pause && self.store.is_some() {
             state.suspects.extend(previous);
@@ -135,7 +144,9 @@ impl Losses {
         let requested = Instant::now();
         let is_needed = || {
             let state = self.state.lock();
-            state.is_overdue_at(requested) || !state.suspects.is_empty() || state.seen + PAUSE <= requested
+            let follows_pause = state.seen + PAUSE <= requested;
+            let may_have_lost_commits = follows_pause || !state.suspects.is_empty();
+            state.is_overdue_at(requested) || may_have_lost_commits
         };
         if self.store.is_none() || !is_needed() {
             return Ok(());
@@ -152,46 +163,62 @@ impl Losses {
     pub(crate) async fn verify(&self) -> Result<(), StoreError> {
         let Some(store) = self.store.as_deref() else { return Ok(()) };
         let Some(registers) = store.registers() else { return Ok(()) };
-        let (started, mut commits, had_outage) = {
-            let state = self.state.lock();
-            (Instant::now(), Vec::from_iter(state.suspects.iter().copied().chain(state.latest)), state.had_outage)
-        };
+        let verification = self.begin_verification();
+        let mut current = recovery::read(registers).await?;
+        for commit in &verification.commits {
+            let covers_commit = |recovery: &Recovery| commit.at <= recovery.lost.until;
+            if current.as_ref().is_some_and(covers_commit) {
+                continue;
+            }
+            let Some(evidence) = evidence_of_loss(store, commit, verification.had_outage).await? else { continue };
+            let since = last_survivor(store, commit).await?;
+            let now = store.now().await?.max(commit.at);
+            let start = |earlier: Option<&Recovery>| match earlier {
+                // Another worker has noticed the same loss first.
+                Some(started) if covers_commit(started) => started.clone(),
+                _ => Recovery::new(earlier, since, now, &self.worker.0, &evidence),
+            };
+            current = Some(recovery::update(registers, start).await?);
+            error!(%since, evidence, "the store has lost commits, so a recovery has started: see `saga recovery show`");
+            saga_store::known_server::accept(store).await?;
+        }
+        self.finish_verification(verification, current);
+        Ok(())
+    }
+
+    fn begin_verification(&self) -> Verification {
+        let state = self.state.lock();
+        let started = Instant::now();
+        let mut commits = Vec::from_iter(state.suspects.iter().copied().chain(state.latest));
+        let had_outage = state.had_outage;
+        drop(state);
         // The earliest lost commit bounds the period.
         commits.sort_by_key(|commit| commit.at);
-        let mut current = recovery::read(registers).await?;
-        for commit in &commits {
-            let covers = |recovery: &&Recovery| commit.at <= recovery.lost.until;
-            if current.as_ref().filter(covers).is_none()
-                && let Some(evidence) = evidence_of_loss(store, commit, had_outage).await?
-            {
-                let since = last_survivor(store, commit).await?;
-                let now = store.now().await?.max(commit.at);
-                let start = |earlier: Option<&Recovery>| match earlier.filter(covers) {
-                    Some(started) => started.clone(),
-                    None => Recovery::new(earlier, since, now, &self.worker.0, &evidence),
-                };
-                current = Some(recovery::update(registers, start).await?);
-                error!(%since, evidence, "the store has lost commits, so a recovery has started: see `saga recovery show`");
-                saga_store::known_server::accept(store).await?;
-            }
-        }
+        Verification { started, commits, had_outage }
+    }
+
+    /// Forgets the commits that were looked for, and caches `current`, the recovery that the store has now.
+    fn finish_verification(&self, verification: Verification, current: Option<Recovery>) {
+        let Verification { started, commits, had_outage } = verification;
         let mut state = self.state.lock();
         state.suspects.retain(|suspect| !commits.contains(suspect));
         state.seen = state.seen.max(started);
         state.read = state.read.max(started);
         // Clear the flag only if this verification saw it. An outage that was first noted since then is left for the
         // next.
-        state.had_outage &= !had_outage;
+        if had_outage {
+            state.had_outage = false;
+        }
         // A concurrent verification may have read a later value.
         let order = |recovery: &Recovery| (recovery.lost.until, recovery.finished, recovery.trusted_sagas.len());
         if current.as_ref().map(order) > state.recovery.as_deref().map(order) {
             state.recovery = current.map(Arc::new);
             self.has_recovery.store(true, Ordering::Release);
         }
-        Ok(())
     }
 }
 
+/// Returns a description of the loss if the store no longer has this commit.
 async fn evidence_of_loss(store: &dyn Store, commit: &Commit, had_outage: bool) -> Result<Option<String>, StoreError> {
     let Commit { run, length, at, is_last } = *commit;
     let is_absence_suspect = had_outage || !is_last;
@@ -213,7 +240,8 @@ async fn evidence_of_loss(store: &dyn Store, commit: &Commit, had_outage: bool) 
 /// Returns a time before the first lost commit: that of an earlier commit which the store still has.
 async fn last_survivor(store: &dyn Store, lost: &Commit) -> Result<Timestamp, StoreError> {
     let filter = RunFilter { created_before: Some(lost.at), ..RunFilter::default() };
-    let rows = store.list(filter, Page::first(100)).await?.into_iter().chain(store.run(lost.run).await?);
-    let times = rows.flat_map(|row| [row.created, row.updated]).filter(|time| *time < lost.at);
+    let mut rows = store.list(filter, Page::first(100)).await?;
+    rows.extend(store.run(lost.run).await?);
+    let times = rows.iter().flat_map(|row| [row.created, row.updated]).filter(|time| *time < lost.at);
     Ok(times.max().unwrap_or(Timestamp(0)))
 }

@@ -27,10 +27,12 @@ impl Registry {
     }
 }
 
-fn all_apart(mut items: &[Identity], kind: &'static str) -> Result<(), NameClash> {
-    while let [first, others @ ..] = items {
-        others.iter().try_for_each(|other| first.check_apart(*other, kind))?;
-        items = others;
+/// Fails if two of the items are different Rust types with the same name.
+fn all_apart(items: &[Identity], kind: &'static str) -> Result<(), NameClash> {
+    for (index, item) in items.iter().enumerate() {
+        for later in &items[index + 1..] {
+            item.check_apart(*later, kind)?;
+        }
     }
     Ok(())
 }

@@ -110,7 +110,8 @@ impl ClockMonitor {
         if follows {
             return;
         }
-        if !std::mem::replace(&mut self.has_warned, true) {
+        if !self.has_warned {
+            self.has_warned = true;
             warn!(
                 "the time of this tokio runtime is paused, but the store's clock is not, so waits still take real \
                  time: give a memory store a `VirtualClock`"

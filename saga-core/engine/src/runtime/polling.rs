@@ -57,7 +57,8 @@ impl StorePoller {
         self.interval = (interval * 2).min(self.max_interval());
         let wakeups = self.wakeups;
         let update = wakeups.pace(async { while !is_relevant(&self.next_update().await) {} });
-        // A timeout and an update both mean that it is time to poll. The caller stops waiting once a poll succeeds.
+        // A timeout and an update both mean that it is time to poll. The caller stops waiting once a poll succeeds, so
+        // the wakeup can be recorded as useless in advance.
         if tokio::time::timeout(interval, update).await.is_ok() {
             self.wakeups.record(false);
         }
@@ -80,7 +81,10 @@ pub(crate) struct WakeupPacer {
 impl WakeupPacer {
     /// Records whether the poll after a wakeup found anything.
     pub(crate) fn record(&mut self, was_useful: bool) {
-        let recent = self.misses.filter(|(_, last)| last.elapsed() < 2 * MAX_PAUSE).map_or(0, |(count, _)| count);
+        let recent = match self.misses {
+            Some((count, last)) if last.elapsed() < 2 * MAX_PAUSE => count,
+            _ => 0,
+        };
         self.misses = if was_useful { None } else { Some((recent.saturating_add(1), Instant::now())) };
     }
 
@@ -88,7 +92,9 @@ impl WakeupPacer {
     pub(crate) fn not_before(&self) -> Option<Instant> {
         let (count, last) = self.misses?;
         let doublings = count.checked_sub(FREE_MISSES + 1)?;
-        Some(last + Duration::from_millis(2 << doublings.min(8)).min(MAX_PAUSE))
+        // The first pause is 2 ms, and each further useless wakeup doubles it.
+        let pause = Duration::from_millis(2 << doublings.min(8)).min(MAX_PAUSE);
+        Some(last + pause)
     }
 
     /// Waits for `wakeup`, and then for the end of the pause.

@@ -159,10 +159,17 @@ impl RegisteredSaga {
     }
 
     pub(crate) fn needs_registers(&self) -> bool {
-        (self.exclusive.is_some() && !self.inherits_exclusive)
-            || self.steps.extras.values().any(|extras| extras.limit.is_some() || extras.once.is_some())
-            || self.steps.extras.values().any(|extras| extras.checkpoint.is_some())
-            || self.breakers().next().is_some()
+        let any_step = |declares: fn(&Extras) -> bool| self.steps.extras.values().any(declares);
+        self.declares_exclusive()
+            || any_step(|extras| extras.limit.is_some())
+            || any_step(|extras| extras.once.is_some())
+            || any_step(|extras| extras.checkpoint.is_some())
+            || any_step(|extras| extras.breaker.is_some())
+    }
+
+    /// Returns whether the saga has an `exclusive` key that is not inherited from a later version.
+    fn declares_exclusive(&self) -> bool {
+        self.exclusive.is_some() && !self.inherits_exclusive
     }
 
     /// Returns whether this entry executes the runs of an earlier version, which the saga takes over with `continues`.
@@ -216,6 +223,25 @@ pub(crate) fn row_of<S: SagaType>() -> DefinitionRow {
     }
 }
 
+fn signal_notes(SignalShape { form, .. }: &SignalShape) -> SignalNotes {
+    SignalNotes {
+        remind: form.remind,
+        two_people: form.two_people,
+        is_request: form.is_request,
+        is_asked: form.ask.is_some(),
+        matching: form.matching.map(str::to_owned),
+        docs: form.docs.iter().map(|&(path, doc)| (path.to_owned(), doc.to_owned())).collect(),
+    }
+}
+
+fn step_notes(extras: &Extras) -> StepNotes {
+    StepNotes {
+        has_worth: extras.amount.is_some(),
+        two_people_above: extras.two_people_above,
+        link: extras.link.map(str::to_owned),
+    }
+}
+
 #[derive(Default)]
 pub(crate) struct Registry {
     pub(crate) sagas: HashMap<DefinitionRow, Arc<RegisteredSaga>>,
@@ -241,16 +267,26 @@ impl Registry {
                 self.sagas.insert(row.clone(), Arc::new(RegisteredSaga { row, identity, since, ..registered.clone() }));
             }
         }
-        let row = &registered.row;
-        let has_other_type = |other: &RegisteredSaga| {
-            !other.is_continued() && other.identity.check_apart(registered.identity, "saga").is_err()
-        };
-        let mut namesakes =
-            self.sagas.values().filter(|other| (&other.row.saga, other.row.version) == (&row.saga, row.version));
-        let other = namesakes.find(|other| other.row != *row || has_other_type(other)).map(|other| other.identity);
-        self.sagas.insert(row.clone(), Arc::new(registered));
+        let conflict = self.conflict_with(&registered);
+        self.sagas.insert(registered.row.clone(), Arc::new(registered));
         self.inherit_exclusive(definition.name);
-        other
+        conflict
+    }
+
+    /// Returns a saga with the name and version of `new`, but with another fingerprint or another Rust type.
+    fn conflict_with(&self, new: &RegisteredSaga) -> Option<Identity> {
+        let has_other_type =
+            |other: &RegisteredSaga| !other.is_continued() && other.identity.check_apart(new.identity, "saga").is_err();
+        for other in self.sagas.values() {
+            let is_same_version = other.row.saga == new.row.saga && other.row.version == new.row.version;
+            if !is_same_version {
+                continue;
+            }
+            if other.row != new.row || has_other_type(other) {
+                return Some(other.identity);
+            }
+        }
+        None
     }
 
     /// Copies a later version's `exclusive` to the versions that predate it, so that their open runs hold the key too.
@@ -260,7 +296,7 @@ impl Registry {
             let later = self.later_exclusive(&row);
             // The `Arc`s are not shared yet during registration.
             if let Some(saga) = self.sagas.get_mut(&row).and_then(Arc::get_mut)
-                && (saga.exclusive.is_none() || saga.inherits_exclusive)
+                && !saga.declares_exclusive()
             {
                 saga.exclusive = later;
                 saga.inherits_exclusive = later.is_some();
@@ -271,7 +307,7 @@ impl Registry {
     /// Returns the `exclusive` of the lowest version that declares one, among `row` and later versions.
     fn later_exclusive(&self, row: &DefinitionRow) -> Option<Exclusive> {
         let later = self.sagas.values().filter(|saga| saga.row.saga == row.saga && saga.row.version >= row.version);
-        let declaring = later.filter(|saga| saga.exclusive.is_some() && !saga.inherits_exclusive);
+        let declaring = later.filter(|saga| saga.declares_exclusive());
         declaring.min_by_key(|saga| (saga.row.version, saga.row.fingerprint.0))?.exclusive
     }
 
@@ -290,8 +326,11 @@ impl Registry {
     /// Removes all limits, breakers and `once` keys, for an engine that sends no requests.
     pub(crate) fn without_limits_or_claims(mut self) -> Self {
         for saga in self.sagas.values_mut().filter_map(Arc::get_mut) {
-            (saga.limited, saga.once) = Default::default();
-            saga.steps.extras.values_mut().for_each(|extras| extras.breaker = None);
+            saga.limited.clear();
+            saga.once.clear();
+            for extras in saga.steps.extras.values_mut() {
+                extras.breaker = None;
+            }
         }
         self
     }
@@ -372,7 +411,12 @@ impl Registry {
 
     /// Returns the latest version of each saga, which new runs use, in the order of their names.
     pub(crate) fn latest_versions(&self) -> Vec<&RegisteredSaga> {
-        BTreeMap::from_iter(self.sorted().map(|saga| (saga.definition.name, saga))).into_values().collect()
+        let mut latest = BTreeMap::new();
+        for saga in self.sorted() {
+            // The versions of a saga come in ascending order, so each replaces the one before it.
+            latest.insert(saga.definition.name, saga);
+        }
+        latest.into_values().collect()
     }
 
     /// Returns the description of each definition, for tools that do not have the saga's code.
@@ -395,30 +439,14 @@ impl Registry {
             |child: &'static Definition| Some((child.name.to_owned(), (self.serving(child)?.output_shape)(schemas)));
         let children = saga.definition.children().filter_map(child);
         let signals = saga.signals.iter().map(|signal| (signal.name.to_owned(), (signal.shape)(schemas)));
-        let signal_notes = |SignalShape { name, form, .. }: &SignalShape| {
-            let docs = form.docs.iter().map(|&(path, doc)| (path.to_owned(), doc.to_owned())).collect();
-            let matching = form.matching.map(str::to_owned);
-            (
-                (*name).to_owned(),
-                SignalNotes {
-                    remind: form.remind,
-                    two_people: form.two_people,
-                    is_request: form.is_request,
-                    is_asked: form.ask.is_some(),
-                    matching,
-                    docs,
-                },
-            )
-        };
-        let step_notes = |(name, extras): (&&str, &Extras)| {
-            let has_worth = extras.amount.is_some();
-            let link = extras.link.map(str::to_owned);
-            ((*name).to_owned(), StepNotes { has_worth, two_people_above: extras.two_people_above, link })
-        };
         let limit_notes =
             |Declared { limit, has_keys }| (limit.name.to_owned(), LimitNotes { size: limit.into(), has_keys });
         let approvals = saga.definition.calls().filter(|(_, family)| family.has_approval);
         let writes = saga.definition.steps().into_iter().filter(|step| !step.is_read_only());
+        let success_edges = (0..).zip(saga.definition.edges).filter(|(_, edge)| edge.on == On::Done);
+        // If another body has started the runs, it may have passed its parameters elsewhere, so they stay hidden.
+        let unredacted_parameters =
+            if saga.is_current() { saga.input_uses.unredacted(saga.definition) } else { BTreeSet::new() };
         Values {
             parameters: input.iter().map(|(name, _)| name.clone()).collect(),
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
@@ -428,21 +456,12 @@ impl Registry {
             configured_owner: if saga.has_configured_owner { Some(saga.definition.owner.to_owned()) } else { None },
             revision: Some(saga.revision()),
             is_exclusive: Some(saga.exclusive.is_some()),
-            success_edges: (0..)
-                .zip(saga.definition.edges)
-                .filter(|(_, edge)| edge.on == On::Done)
-                .map(|(index, _)| index)
-                .collect(),
-            // The body of the earlier version may have passed its parameters elsewhere.
-            unredacted_parameters: if !saga.is_current() {
-                BTreeSet::new()
-            } else {
-                saga.input_uses.unredacted(saga.definition)
-            },
+            success_edges: success_edges.map(|(index, _)| index).collect(),
+            unredacted_parameters,
             revealed: saga.revealed.clone(),
             continued_by: if saga.is_continued() { Some(saga.definition.version) } else { None },
-            signal_notes: saga.signals.iter().map(signal_notes).collect(),
-            step_notes: saga.steps.extras.iter().map(step_notes).collect(),
+            signal_notes: saga.signals.iter().map(|signal| (signal.name.to_owned(), signal_notes(signal))).collect(),
+            step_notes: saga.steps.extras.iter().map(|(&name, extras)| (name.to_owned(), step_notes(extras))).collect(),
             limits: saga.limits().map(limit_notes).collect(),
             breakers: saga.breakers().map(|(_, breaker)| breaker.name.to_owned()).collect(),
             lasting: saga.definition.lasting_by_call(),
@@ -471,7 +490,8 @@ impl Registry {
     pub(crate) fn limits(&self) -> Option<BTreeMap<&'static str, Declared>> {
         let mut limits = BTreeMap::new();
         for declared in self.sagas.values().flat_map(|saga| saga.limits()) {
-            if *limits.entry(declared.limit.name).or_insert(declared) != declared {
+            let first = *limits.entry(declared.limit.name).or_insert(declared);
+            if first != declared {
                 return None;
             }
         }
@@ -482,7 +502,8 @@ impl Registry {
     pub(crate) fn breakers(&self) -> Option<BTreeMap<&'static str, Breaker>> {
         let mut breakers = BTreeMap::new();
         for (_, breaker) in self.sagas.values().flat_map(|saga| saga.breakers()) {
-            if *breakers.entry(breaker.name).or_insert(breaker) != breaker {
+            let first = *breakers.entry(breaker.name).or_insert(breaker);
+            if first != breaker {
                 return None;
             }
         }

@@ -92,12 +92,14 @@ pub(crate) async fn take_over(shared: &Shared, row: &DefinitionRow) -> Result<bo
     Ok(true)
 }
 
+/// Returns the reason why `saga` cannot execute the runs of the `stored` revision, or `None` if it can.
 fn compare(saga: &RegisteredSaga, stored: &Revision) -> Option<Unserved> {
-    let own = saga.revision();
-    if stored.is_later_than(&own, saga.row.version) {
+    let registered = saga.revision();
+    if stored.is_later_than(&registered, saga.row.version) {
         return Some(Unserved::Later);
     }
-    let difference = own.can_continue(stored, saga.row.version).err()?.located_in(saga.types.parts_by_path());
+    let Err(difference) = registered.can_continue(stored, saga.row.version) else { return None };
+    let difference = difference.located_in(saga.types.parts_by_path());
     let library = if saga.types.parts.is_empty() {
         ""
     } else {
@@ -113,6 +115,7 @@ impl OtherRevisions {
         store: &dyn Store,
         registry: &Registry,
     ) -> Result<Option<Conflict>, StoreError> {
+        // For each saga and version: the number of its open runs, and the incompatible change if one is known.
         let mut stranded = BTreeMap::<(String, u32), (u64, Option<&String>)>::new();
         let groups = store.open_runs(Timestamp(0)).await?.into_iter();
         for group in groups.filter(|group| registry.with_other_fingerprint(&group.definition).is_some()) {
@@ -132,11 +135,7 @@ impl OtherRevisions {
             *open += group.open;
             *reason = change.or(*reason);
         }
-        Ok(stranded.pop_first().map(|((saga, version), (open, reason))| Conflict {
-            saga,
-            version,
-            open,
-            reason: reason.cloned(),
-        }))
+        let Some(((saga, version), (open, reason))) = stranded.pop_first() else { return Ok(None) };
+        Ok(Some(Conflict { saga, version, open, reason: reason.cloned() }))
     }
 }

@@ -36,13 +36,15 @@ impl RunWaker {
     }
 
     async fn post_directive(&self, run: RunId, directive: Directive, once: Option<String>) -> Result<(), StoreError> {
-        let post = codec::directive_post(run, &directive, &self.worker, &self.encoding);
-        self.post(InboxPost { once, ..post.map_err(|error| StoreError::Unavailable(error.to_string()))? }).await
+        let post = codec::directive_post(run, &directive, &self.worker, &self.encoding)
+            .map_err(|error| StoreError::Unavailable(error.to_string()))?;
+        self.post(InboxPost { once, ..post }).await
     }
 
     pub(crate) async fn post(&self, post: InboxPost) -> Result<(), StoreError> {
         // The store refuses the post only if the run has ended, in which case it needs no waking.
-        if !self.writer.commit(Write::Post(post), None).await?.is_delivered {
+        let committed = self.writer.commit(Write::Post(post), None).await?;
+        if !committed.is_delivered {
             self.due.notify_one();
         }
         Ok(())

@@ -38,8 +38,11 @@ use tokio::sync::{Notify, OnceCell, SetOnce};
 use tokio::time::Instant;
 use uuid::Uuid;
 
-/// How long a quarantined run waits before it is tried again, in case it was repaired. A crash loop waits an hour.
+/// How long a quarantined run waits before it is tried again, in case it was repaired.
 const QUARANTINE_RETRY: Duration = Duration::from_secs(30);
+
+/// Replaces [`QUARANTINE_RETRY`] for a run in a crash loop.
+const CRASH_LOOP_RETRY: Duration = Duration::from_secs(3_600);
 
 /// The services of one worker. Each guards its own state; the state of a run is in its driver.
 pub(crate) struct Shared {
@@ -133,7 +136,8 @@ impl Shared {
         let now = self.clock.now();
         let mut names = Vec::new();
         for row in workers {
-            if row.worker != self.worker && row.until > now && row.definitions.iter().any(&matches) {
+            let is_other_live_worker = row.worker != self.worker && row.until > now;
+            if is_other_live_worker && row.definitions.iter().any(&matches) {
                 names.push(row.worker.0);
             }
         }
@@ -200,7 +204,7 @@ impl Shared {
     pub(crate) async fn quarantine(&self, run: RunId, fence: Option<u64>, reason: Reason, cause: String) {
         // Users' alerts match this message, so it must not change.
         error!(%run, reason = reason.name(), cause, "run set aside");
-        let retry_in = if reason == Reason::CrashLoop { QUARANTINE_RETRY * 120 } else { QUARANTINE_RETRY };
+        let retry_in = if reason == Reason::CrashLoop { CRASH_LOOP_RETRY } else { QUARANTINE_RETRY };
         let request = QuarantineRequest { run, fence, reason, cause: cut(&cause) };
         match self.store.quarantine(request, retry_in).await {
             Ok(Ok(())) => self.report_quarantine(run, reason),

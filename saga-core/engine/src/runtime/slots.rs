@@ -51,7 +51,11 @@ impl Holder {
 }
 
 /// Numbers of slots: those of claimed runs, and those of local ones.
-type Counts = [usize; 2];
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+struct Counts {
+    claimed: usize,
+    local: usize,
+}
 
 /// The slots of one saga.
 #[derive(Debug, Default)]
@@ -94,17 +98,27 @@ impl State {
         if !has_rival {
             return self.free;
         }
-        let [claimed, local] = self.held.get(saga).map_or([0, 0], |held| held.all);
+        let Counts { claimed, local } = self.held.get(saga).map(|held| held.all).unwrap_or_default();
         allowance(if is_local { local } else { claimed + local }, self.free)
     }
 
-    fn admits(&self, Holder { saga, tenant, is_local }: &Holder) -> bool {
-        let of_tenant = || self.held.get(saga).and_then(|held| held.by_tenant.get(tenant)).copied().unwrap_or_default();
-        self.free > self.reserve
-            || self.saga_allowance(saga, *is_local) > 0
-            || allowance(of_tenant()[usize::from(*is_local)], self.free_for_tenants()) > 0
+    /// Returns how many of the free reserved slots can go to the local or claimed runs of one tenant of a saga.
+    fn tenant_allowance(&self, Holder { saga, tenant, is_local }: &Holder) -> usize {
+        let of_tenant = self.held.get(saga).and_then(|held| held.by_tenant.get(tenant)).copied().unwrap_or_default();
+        let held = if *is_local { of_tenant.local } else { of_tenant.claimed };
+        allowance(held, self.free_for_tenants())
     }
 
+    /// Returns whether a run may take a slot now: an open one, or else one of the reserve.
+    fn admits(&self, holder: &Holder) -> bool {
+        let has_open_slot = self.free > self.reserve;
+        if has_open_slot {
+            return true;
+        }
+        self.saga_allowance(&holder.saga, holder.is_local) > 0 || self.tenant_allowance(holder) > 0
+    }
+
+    /// Adds `change` to the slots of the holder's saga, and to those of its tenant.
     fn count(&mut self, Holder { saga, tenant, is_local }: &Holder, change: isize) {
         if !self.held.contains_key(saga) {
             self.held.insert(saga.clone(), Held::default());
@@ -112,9 +126,10 @@ impl State {
         let Some(held) = self.held.get_mut(saga) else { return };
         let of_tenant = held.by_tenant.entry(tenant.clone()).or_default();
         for counts in [&mut held.all, &mut *of_tenant] {
-            counts[usize::from(*is_local)] = counts[usize::from(*is_local)].saturating_add_signed(change);
+            let count = if *is_local { &mut counts.local } else { &mut counts.claimed };
+            *count = count.saturating_add_signed(change);
         }
-        if *of_tenant == [0, 0] {
+        if *of_tenant == Counts::default() {
             held.by_tenant.remove(tenant);
         }
     }
@@ -159,7 +174,9 @@ impl Slots {
 
     fn grant(self: &Arc<Self>, state: &mut State, holder: Option<Holder>) -> Slot {
         state.free -= 1;
-        holder.iter().for_each(|holder| state.count(holder, 1));
+        if let Some(holder) = &holder {
+            state.count(holder, 1);
+        }
         Slot { slots: self.clone(), holder }
     }
 
@@ -232,12 +249,14 @@ impl Slots {
         let free = state.free_for_tenants();
         let mut skipped_tenants = BTreeSet::new();
         let mut limit = allowance(0, free);
-        for (tenant, [claimed, _]) in
-            definitions.iter().filter_map(|row| state.held.get(&row.saga)).flat_map(|held| &held.by_tenant)
-        {
-            match allowance(*claimed, free) {
-                0 => drop(skipped_tenants.insert(tenant.clone())),
-                more => limit = limit.min(more),
+        for held in definitions.iter().filter_map(|row| state.held.get(&row.saga)) {
+            for (tenant, counts) in &held.by_tenant {
+                let allowed = allowance(counts.claimed, free);
+                if allowed == 0 {
+                    skipped_tenants.insert(tenant.clone());
+                } else {
+                    limit = limit.min(allowed);
+                }
             }
         }
         if limit == 0 || definitions.is_empty() {
@@ -270,7 +289,9 @@ impl Drop for Slot {
     fn drop(&mut self) {
         let mut state = self.slots.state.lock();
         state.free += 1;
-        self.holder.iter().for_each(|holder| state.count(holder, -1));
+        if let Some(holder) = &self.holder {
+            state.count(holder, -1);
+        }
         let mut granted = Vec::new();
         while let Some(next) = state.waiting.iter().position(|(holder, _)| state.admits(holder))
             && let Some((holder, sender)) = state.waiting.remove(next)
@@ -279,9 +300,11 @@ impl Drop for Slot {
                 granted.push((sender, self.slots.grant(&mut state, Some(holder))));
             }
         }
-        // A slot whose run has stopped waiting is dropped here, which needs the lock.
+        // Unlock before sending. If a run has stopped waiting meanwhile, its slot is dropped, which needs the lock.
         drop(state);
-        granted.into_iter().for_each(|(sender, slot)| drop(sender.send(slot)));
+        for (sender, slot) in granted {
+            drop(sender.send(slot));
+        }
         self.slots.freed.notify_one();
     }
 }

@@ -30,6 +30,9 @@ impl Unsent {
     pub(crate) fn take(&self, run: RunId, fence: u64) -> Vec<AttemptStart> {
         let mut unsent = self.0.lock();
         let remembered = if unsent.is_empty() { None } else { unsent.remove(&run) };
-        remembered.filter(|(ended, _)| ended + 1 == fence).map(|(_, attempts)| attempts).unwrap_or_default()
+        match remembered {
+            Some((ended_fence, attempts)) if ended_fence + 1 == fence => attempts,
+            _ => Vec::new(),
+        }
     }
 }
