@@ -42,13 +42,13 @@ impl Amounts {
     pub fn add(&mut self, run: &Run) {
         for (call, step) in run.steps().filter(|(_, step)| step.may_have_an_effect()) {
             let Some(Amount { units, currency, .. }) = run.amount(call) else { continue };
-            let sum: fn(&mut Sums) -> &mut u64 = match (run.ended(), &step.status) {
+            let select_sum: fn(&mut Sums) -> &mut u64 = match (run.ended(), &step.status) {
                 (Some(End::Abandoned { .. }), _) => |sums| &mut sums.left_behind,
                 (None, StepStatus::Done { .. }) => |sums| &mut sums.held,
                 (None, _) if step.doubt.is_some() => |sums| &mut sums.in_doubt,
                 _ => continue,
             };
-            let sum = sum(self.0.entry(currency.clone()).or_default());
+            let sum = select_sum(self.0.entry(currency.clone()).or_default());
             *sum = sum.saturating_add(*units);
         }
     }
@@ -57,14 +57,16 @@ impl Amounts {
 /// Formats as `12.50 EUR held, 3.00 EUR in doubt`, or as an empty string if there are no amounts.
 impl fmt::Display for Amounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let parts = self.by_currency().flat_map(|(currency, sums)| {
-            let named = [(sums.held, "held"), (sums.in_doubt, "in doubt"), (sums.left_behind, "left behind")];
-            named
-                .into_iter()
-                .filter(|(units, _)| *units > 0)
-                .map(move |(units, label)| format!("{} {label}", Amount::new(units, currency)))
-        });
-        f.write_str(&parts.collect::<Vec<String>>().join(", "))
+        let mut parts = Vec::new();
+        for (currency, sums) in self.by_currency() {
+            for (units, label) in [(sums.held, "held"), (sums.in_doubt, "in doubt"), (sums.left_behind, "left behind")]
+            {
+                if units > 0 {
+                    parts.push(format!("{} {label}", Amount::new(units, currency)));
+                }
+            }
+        }
+        f.write_str(&parts.join(", "))
     }
 }
 
@@ -82,8 +84,11 @@ pub async fn total(store: &dyn Store, encoding: &Encoding, mut query: RunQuery) 
         while let rows = walk.next(store).await?
             && !rows.is_empty()
         {
-            for rows in rows.chunks(codec::LOAD_BATCH) {
-                codec::load_many(store, encoding, rows).await?.iter().flatten().for_each(|run| total.add(run));
+            for batch in rows.chunks(codec::LOAD_BATCH) {
+                let runs = codec::load_many(store, encoding, batch).await?;
+                for run in runs.iter().flatten() {
+                    total.add(run);
+                }
             }
         }
     }

@@ -23,7 +23,10 @@ const CACHE_TTL: Duration = Duration::from_secs(10);
 pub(crate) struct DescriptionCache(Mutex<HashMap<DefinitionRow, (Instant, Arc<Values>)>>);
 
 impl DescriptionCache {
-    /// Calls `check` with the definition's description. Calls `read` unless a recent one passes.
+    /// Calls `check` with the definition's description.
+    ///
+    /// A cached description may be stale, so it is trusted only if it passes. Otherwise `read` fetches the current one,
+    /// and `check` is called again.
     pub(crate) async fn check<T, F: Future<Output = Result<Option<String>, StoreError>>>(
         &self,
         definition: &DefinitionRow,
@@ -61,7 +64,10 @@ pub(crate) fn check_signal(
     let why = match signals.get(signal) {
         None => format!("the run uses `{saga}` version {version}, which does not wait for this signal"),
         Some(shape) => {
-            let Some(json) = payload.plain().ok().filter(|json| shape.misfit(json).is_err()) else { return Ok(()) };
+            let Ok(json) = payload.plain() else { return Ok(()) };
+            if shape.misfit(json).is_ok() {
+                return Ok(());
+            }
             // A sender may be deployed before the workers, and send a new variant of a tagged enum. Released programs
             // rely on that signal waiting in the inbox for newer workers, so reject only what a relaxed shape rejects
             // too.

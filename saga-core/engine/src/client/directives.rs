@@ -8,7 +8,7 @@ use saga_model::decide::directive::Directive;
 use saga_model::journal::{Entry, PauseCause};
 use saga_model::recovery::LostPeriod;
 use saga_model::run::RunId;
-use saga_store::{InboxPost, RunFilter, RunPages, RunRow, limits};
+use saga_store::{InboxItem, InboxPost, RunFilter, RunPages, RunRow, limits};
 
 impl Client {
     /// Returns the inbox post that delivers a directive to `run`.
@@ -58,13 +58,18 @@ impl Client {
         let mut after = 0;
         loop {
             let page = self.store.inbox(id, after, limits::LONGEST_BATCH).await?;
-            let items = page.iter().filter_map(|stored| codec::decode_item(stored, self.encoding()).ok());
-            directives.extend(items.filter_map(|item| Some((item.number, item.directive()?))));
+            directives.extend(page.iter().filter_map(|stored| self.decode_directive(stored)));
             match page.last() {
                 Some(last) if page.len() >= limits::LONGEST_BATCH as usize => after = last.number,
                 _ => return Ok(directives),
             }
         }
+    }
+
+    /// Returns the number of an inbox item and its directive, or `None` if it is unreadable or not a directive.
+    fn decode_directive(&self, stored: &InboxItem) -> Option<(u64, Directive)> {
+        let item = codec::decode_item(stored, self.encoding()).ok()?;
+        Some((item.number, item.directive()?))
     }
 
     /// Returns the cause of every pause in a run's inbox, including pauses that a later item ends.
@@ -109,19 +114,24 @@ impl Client {
     /// Returns whether the run has received the signal `item`, and a pending rewind will discard that signal.
     pub(crate) async fn is_about_to_be_rewound(&self, run: RunId, item: u64) -> Result<bool, ClientError> {
         let later = self.store.inbox(run, item, limits::LONGEST_BATCH).await?;
-        let rewinds =
-            later.iter().filter_map(|stored| match codec::decode_item(stored, self.encoding()).ok()?.directive()? {
-                Directive::Rewind { to, .. } => Some(to),
-                _ => None,
-            });
-        let Some(to) = rewinds.min() else { return Ok(false) };
+        let rewind_targets = later.iter().filter_map(|stored| match self.decode_directive(stored) {
+            Some((_, Directive::Rewind { to, .. })) => Some(to),
+            _ => None,
+        });
+        let Some(earliest_target) = rewind_targets.min() else { return Ok(false) };
         let rows = Vec::from_iter(self.store.run(run).await?);
         let journal = codec::journals(&*self.store, &rows).await?.pop().unwrap_or_default();
-        let mut later_entries = journal.iter().filter(|stored| stored.call >= Some(to));
         let encoding = self.encoding().clone().lenient();
-        Ok(later_entries.any(
-            |stored| matches!(codec::decode(stored, &encoding), Ok(Entry::SignalReceived { signal, .. }) if signal == item),
-        ))
+        for stored in &journal {
+            let is_rewound = stored.call >= Some(earliest_target);
+            if is_rewound
+                && let Ok(Entry::SignalReceived { signal, .. }) = codec::decode(stored, &encoding)
+                && signal == item
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns the inbox item that cancels a paused, unwinding run by ending its pause. `None` for any other run.
@@ -132,22 +142,24 @@ impl Client {
         by: &str,
         reason: &str,
     ) -> Result<Option<InboxPost>, ClientError> {
-        // Only the journal shows whether a run in review is unwinding. An unreadable run counts as not paused.
-        let is_paused_unwind = async {
-            let is_unwinding = match row.state {
-                State::Review => self.inspect(row.run).await?.cause.is_some(),
-                state => state == State::Unwinding,
-            };
-            Ok(is_unwinding && !self.pauses(row.run).await?.is_empty())
-        };
-        match is_paused_unwind.await {
+        match self.is_paused_unwind(row).await {
             Ok(true) => {
                 let cancel = Directive::CancelPaused { by: by.to_owned(), reason: reason.to_owned() };
                 let item = self.directive_item(row.run, &cancel, by)?;
                 Ok(Some(InboxPost { note: reason.to_owned(), ..item }))
             }
             Err(error @ ClientError::Store(_)) => Err(error),
-            _ => Ok(None),
+            // An unreadable run counts as not paused.
+            Ok(false) | Err(_) => Ok(None),
         }
+    }
+
+    async fn is_paused_unwind(&self, row: &RunRow) -> Result<bool, ClientError> {
+        let is_unwinding = match row.state {
+            // Only the journal shows whether a run in review is unwinding.
+            State::Review => self.inspect(row.run).await?.cause.is_some(),
+            state => state == State::Unwinding,
+        };
+        Ok(is_unwinding && !self.pauses(row.run).await?.is_empty())
     }
 }

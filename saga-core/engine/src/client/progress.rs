@@ -135,14 +135,7 @@ impl UntypedHandle {
                     nodes.push(node);
                 }
             }
-            // Build the tree by moving each node into its parent, from the back. A node comes after its parent, so the
-            // last one always has all its children.
-            while nodes.len() > 1
-                && let (Some(node), Some(parent)) = (nodes.pop(), parents.pop())
-            {
-                nodes[parent].children.insert(0, node);
-            }
-            Ok(nodes.swap_remove(0))
+            Ok(into_tree(nodes, parents))
         })
     }
 }
@@ -159,7 +152,8 @@ impl Client {
         status.cancellable &= run.is_none_or(|run| run.cause.is_none());
         let awaited_signals = run.map(awaited_signals).unwrap_or_default();
         let is_blocked = status.state == State::Review || status.quarantined.is_some();
-        let in_review = is_blocked || (!awaited_signals.is_empty() && self.asks_a_person(&status).await?);
+        let may_ask_a_person = !is_blocked && !awaited_signals.is_empty();
+        let in_review = if may_ask_a_person { self.asks_a_person(&status).await? } else { is_blocked };
         if !is_blocked && !status.state.is_terminal() {
             status.retrying = run.map(Run::failing_calls).unwrap_or_default();
         }
@@ -196,9 +190,11 @@ impl Client {
     /// as it is, so that only reading that state fails.
     async fn published_state_of(&self, run: &Run) -> Result<Option<Payload>, ClientError> {
         let state = run.published_state();
-        // Turns of earlier releases neither name the first turn nor inherit the state.
+        // The turn to load in full, if any.
         let mut turn = match state {
+            // The state may be in the blob store.
             Some(state) if state.plain().is_err() => Some(run.id),
+            // Turns of earlier releases neither name the first turn nor inherit the state.
             None if run.first_turn().is_none() => run.previous_turn,
             _ => None,
         };
@@ -213,6 +209,18 @@ impl Client {
         }
         Ok(state.cloned())
     }
+}
+
+/// Moves each node into its parent, and returns the root, which is the first node. `parents[i]` is the index of the
+/// parent of `nodes[i]`.
+fn into_tree(mut nodes: Vec<RunProgress>, mut parents: Vec<usize>) -> RunProgress {
+    // Work from the back. A node comes after its parent, so the last one always has all its children.
+    while nodes.len() > 1
+        && let (Some(node), Some(parent)) = (nodes.pop(), parents.pop())
+    {
+        nodes[parent].children.insert(0, node);
+    }
+    nodes.swap_remove(0)
 }
 
 fn children(run: &Run) -> Vec<RunId> {

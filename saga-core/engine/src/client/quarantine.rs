@@ -38,6 +38,7 @@ pub(crate) async fn decide(
                     .increment(1);
                 return Ok(());
             }
+            // The run's journal or inbox has changed since the decision was prepared.
             Err(ClientError::Refused(Refused::WrongLength { .. } | Refused::InboxMoved { .. }))
                 if attempts < MAX_ATTEMPTS =>
             {
@@ -66,6 +67,7 @@ pub async fn prepare(
     Ok((row, prepared))
 }
 
+/// Builds the two entries that end a quarantined run, and the messages that tell its parent and children.
 async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<QuarantineDecision, ClientError> {
     let (left, run) = match codec::load(&*client.store, client.encoding(), row.run).await {
         Ok(run) => (left(&run), Some(run)),

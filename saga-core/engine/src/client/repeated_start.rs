@@ -40,29 +40,29 @@ impl StartRequest {
         first_turn: Option<&Run>,
         encoding: &Encoding,
     ) -> Result<Ignored, ClientError> {
-        // `input` and `start_time` are `true` if that part of the request differs from the existing run.
-        let input = match beginning(run, entries, encoding) {
+        let input_differs = match beginning(run, entries, encoding) {
             Ok(existing) => !self.has_same_input(first_turn.unwrap_or(&existing)),
             // The caller accepts any input, so one that cannot be compared is no reason to fail.
             Err(LoadError::Broken(Broken::Undecodable { .. })) if self.or_existing => true,
             Err(error) => return Err(error.into()),
         };
-        let start_time = !self.has_same_start_time(entries, encoding)?;
+        let start_time_differs = !self.has_same_start_time(entries, encoding)?;
         let taken = |other| Err(Refused::KeyTaken { key: key.to_owned(), run, other }.into());
         let ignored = if self.or_existing {
-            Ignored { input, start_time }
-        } else if input {
+            Ignored { input: input_differs, start_time: start_time_differs }
+        } else if input_differs {
             return taken("input");
-        } else if start_time && origin == Origin::Cancelled {
+        } else if start_time_differs && origin == Origin::Cancelled {
             // The caller cancelled the run to reschedule it. Fail, or the caller would wait for a run that never
             // starts.
             return taken("start time");
         } else {
             Ignored::default()
         };
+        let Ignored { input, start_time } = ignored;
         if origin == Origin::Cancelled {
             info!(%run, key, "the key of this start belongs to a cancelled run, so nothing starts");
-        } else if ignored.input || ignored.start_time {
+        } else if input || start_time {
             info!(%run, key, input, start_time, "this start differs from the existing run of its key, which is kept");
         }
         Ok(ignored)
@@ -71,6 +71,7 @@ impl StartRequest {
     fn has_same_input(&self, existing: &Run) -> bool {
         match existing.previous_turn {
             None => Reread::is_same(&existing.inputs, &self.inputs, |inputs| self.reader.0(inputs, &[])),
+            // A later turn of an endless saga has its own input, and only a digest of the first turn's.
             Some(_) => existing.first_input_digest() == self.inputs.digest(),
         }
     }

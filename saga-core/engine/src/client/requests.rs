@@ -149,14 +149,17 @@ impl Client {
                 Some(RequestResult::Unanswered(reason)) => return Ok(Some(Err(reason))),
                 Some(RequestResult::Purged) => return Ok(Some(Err("the turn that received it was removed"))),
                 Some(RequestResult::HandedTo(next)) => tracker = RequestTracker::at(next, number, true),
-                None if timeout_at(deadline, poller.wait(|updates| updates.concerns(tracker.run))).await.is_err() => {
-                    return Ok(None);
+                None => {
+                    let update = poller.wait(|updates| updates.concerns(tracker.run));
+                    if timeout_at(deadline, update).await.is_err() {
+                        return Ok(None);
+                    }
                 }
-                None => {}
             }
         }
     }
 
+    /// Returns whether the item with this number is still in the run's inbox.
     async fn is_unread(&self, run: RunId, number: u64) -> Result<bool, ClientError> {
         Ok(self.store.inbox(run, number - 1, 1).await?.first().is_some_and(|item| item.number == number))
     }
@@ -225,18 +228,29 @@ impl RequestTracker {
                 self.follow(codec::decode(stored, client.encoding()).map_err(LoadError::from)?);
             }
             if is_last {
-                let is_lost = was_taken && self.received.is_none();
-                let lost = if is_lost {
-                    Some(RequestResult::Unanswered("the turn that received it has ended and was removed"))
-                } else {
-                    None
-                };
-                let answered = self.answer.take().map(|(_, answer)| RequestResult::Answered(answer));
-                return Ok(answered.or(self.end.take()).or(lost));
+                return Ok(self.take_result(was_taken));
             }
         }
     }
 
+    /// Returns the result that the entries so far imply, or `None` if an answer may still come. `was_taken` means that
+    /// the request had already left the inbox before the journal was read.
+    fn take_result(&mut self, was_taken: bool) -> Option<RequestResult> {
+        let end = self.end.take();
+        if let Some((_, answer)) = self.answer.take() {
+            return Some(RequestResult::Answered(answer));
+        }
+        if end.is_some() {
+            return end;
+        }
+        // The request is neither in the inbox nor in this journal, so an earlier turn has received it.
+        if was_taken && self.received.is_none() {
+            return Some(RequestResult::Unanswered("the turn that received it has ended and was removed"));
+        }
+        None
+    }
+
+    /// Updates the state of the request with the next journal entry.
     fn follow(&mut self, entry: Entry) {
         let end = match entry {
             Entry::SignalReceived { call, signal, .. } if signal == self.number => {

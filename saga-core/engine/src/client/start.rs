@@ -205,9 +205,9 @@ impl UntypedStart {
     pub(crate) fn on(mut self, client: &Client) -> Result<UntypedStart, ClientError> {
         let sagas = &client.local_sagas;
         let wanted = (&self.row.saga, self.row.version);
-        // They are sorted by name and version.
-        let later = sagas[sagas.partition_point(|(row, ..)| (&row.saga, row.version) < wanted)..].iter();
-        let mut candidates = later.take_while(|(row, ..)| (&row.saga, row.version) == wanted);
+        // The sagas are sorted by name and version, so a binary search finds the first candidate.
+        let first = sagas.partition_point(|(row, ..)| (&row.saga, row.version) < wanted);
+        let mut candidates = sagas[first..].iter().take_while(|(row, ..)| (&row.saga, row.version) == wanted);
         if let Some((_, registered, owner)) = candidates.find(|(row, ..)| *row == self.row) {
             self.identity.check_apart(*registered, "saga")?;
             self.owner = owner;
@@ -240,7 +240,9 @@ impl UntypedStart {
             return Err(ClientError::KeyRequired);
         }
         // Reject an empty name: it would mean "no tenant", and hide a failed tenant lookup in the caller.
-        tenant.as_deref().map_or(Ok(()), |tenant| limits::name("a tenant", tenant))?;
+        if let Some(tenant) = &tenant {
+            limits::name("a tenant", tenant)?;
+        }
         context.validate().map_err(Refused::Rejected)?;
         let mut inputs = self.inputs?;
         encoding.encode("the input", &mut inputs).map_err(EncodeError::Whole)?;
@@ -248,18 +250,13 @@ impl UntypedStart {
         (self.can_begin)(run, &inputs)?;
         let key = key.unwrap_or_else(|| run.to_string());
         let names = RunNames { run, tenant: tenant.unwrap_or_default(), key };
-        new_run::prepare_run(
-            &Definition { owner: self.owner, ..*self.saga },
-            self.row,
-            names,
-            &inputs,
-            None,
-            encoding,
-            now,
-        )
-        .and_then(|prepared| prepared.delayed(delay, encoding)?.with_priority(priority.or(self.priority), encoding))
-        .and_then(|prepared| prepared.with_context(&context, encoding)?.with_metadata(self.labels, encoding))
-        .map_err(ClientError::Journal)
+        let definition = Definition { owner: self.owner, ..*self.saga };
+        new_run::prepare_run(&definition, self.row, names, &inputs, None, encoding, now)
+            .and_then(|prepared| prepared.delayed(delay, encoding))
+            .and_then(|prepared| prepared.with_priority(priority.or(self.priority), encoding))
+            .and_then(|prepared| prepared.with_context(&context, encoding))
+            .and_then(|prepared| prepared.with_metadata(self.labels, encoding))
+            .map_err(ClientError::Journal)
     }
 }
 

@@ -128,8 +128,10 @@ impl Status {
     pub fn from_row(row: RunRow, context: Option<&StatusContext>) -> Status {
         let external_reason = external_reason(&row, context);
         let is_open = !row.state.is_terminal();
-        let is_sleeping = external_reason.is_none() && row.worker.is_none() && is_open;
-        let why = if external_reason.is_none() && is_open { row.why.clone() } else { external_reason };
+        // The row's own reason and due time apply only if nothing external holds the run up.
+        let is_unblocked = is_open && external_reason.is_none();
+        let is_sleeping = is_unblocked && row.worker.is_none();
+        let why = if is_unblocked { row.why.clone() } else { external_reason };
         let cancellable = may_be_cancellable(&row);
         let paused = ListedState::of(&row) == ListedState::Paused;
         let quarantined = if is_open { row.quarantined } else { None };
@@ -159,7 +161,8 @@ impl Status {
 }
 
 fn may_be_cancellable(row: &RunRow) -> bool {
-    !row.state.is_terminal() && row.state != State::Unwinding && !row.past_pivot && !row.cancel_requested
+    let is_going_forward = !row.state.is_terminal() && row.state != State::Unwinding;
+    is_going_forward && !row.past_pivot && !row.cancel_requested
 }
 
 /// Returns whether an open run is unwinding. Unwinding is permanent, so `true` cannot go stale.
@@ -195,9 +198,8 @@ fn external_reason(row: &RunRow, context: Option<&StatusContext>) -> Option<Stri
         return None;
     }
     let definition = &row.definition;
-    if let Some(PausedRow { by, at, why, .. }) =
-        paused.iter().find(|paused| (&paused.saga, paused.version) == (&definition.saga, definition.version))
-    {
+    let pause = paused.iter().find(|pause| pause.saga == definition.saga && pause.version == definition.version);
+    if let Some(PausedRow { by, at, why, .. }) = pause {
         return Some(format!("{} v{} was paused by {by} at {at}: {why}", definition.saga, definition.version));
     }
     if let Some(last) = invocations.get(&definition.saga) {
@@ -226,10 +228,11 @@ impl fmt::Display for Status {
         if let Some(why) = &self.why {
             write!(f, ", {why}")?;
         }
-        if let Some(error) =
-            self.error.as_ref().filter(|error| self.why.as_ref().is_none_or(|why| !why.contains(*error)))
-        {
-            write!(f, "; {error}")?;
+        if let Some(error) = &self.error {
+            let is_quoted_in_reason = self.why.as_ref().is_some_and(|why| why.contains(error));
+            if !is_quoted_in_reason {
+                write!(f, "; {error}")?;
+            }
         }
         if self.cancel_requested && !self.state.is_terminal() {
             f.write_str("; a cancel was accepted")?;

@@ -253,18 +253,25 @@ impl UntypedHandle {
             _ => store.find(&self.tenant, &self.key).await?.filter(|row| row.definition.saga == self.definition.saga),
         };
         let row = row.ok_or(Refused::NoSuchRun(self.run))?;
-        let first_turn = match self.first_turn {
-            None if needs_proof || self.origin == Origin::Created => Some(self.run),
-            known => known,
-        };
-        if row.run != self.run
-            && let Some(ours) = first_turn
-            && self.client.first_turn_of(row.run).await?.map_or(needs_proof, |theirs| theirs != ours)
-        {
+        if row.run != self.run && self.is_unrelated(row.run, needs_proof).await? {
             // The key belongs to an unrelated run: this handle's saga has ended and was purged.
             return Err(Refused::NoSuchRun(self.run).into());
         }
         Ok(row)
+    }
+
+    /// Returns whether `other`, which has this handle's key now, has another first turn than this handle's run. If its
+    /// journal does not name its first turn, it counts as unrelated only with `needs_proof`.
+    async fn is_unrelated(&self, other: RunId, needs_proof: bool) -> Result<bool, ClientError> {
+        let our_first_turn = match self.first_turn {
+            Some(first_turn) => first_turn,
+            None if needs_proof || self.origin == Origin::Created => self.run,
+            None => return Ok(false),
+        };
+        Ok(match self.client.first_turn_of(other).await? {
+            Some(their_first_turn) => their_first_turn != our_first_turn,
+            None => needs_proof,
+        })
     }
 
     /// Posts an item, and retries on the next turn if one has started. Returns the turn and the item's number.
@@ -277,9 +284,10 @@ impl UntypedHandle {
                 return posted;
             }
             let current = self.row().await?.run;
-            if std::mem::replace(&mut item.run, current) == current {
+            if current == item.run {
                 return posted;
             }
+            item.run = current;
         }
     }
 
@@ -317,8 +325,10 @@ impl UntypedHandle {
             let client = &self.client;
             // A later turn may run another version.
             let turn = if self.saga.is_endless() { Some(self.row().await?) } else { None };
-            let (run, definition) =
-                turn.as_ref().map_or((self.run, &self.definition), |row| (row.run, &row.definition));
+            let (run, definition) = match &turn {
+                Some(row) => (row.run, &row.definition),
+                None => (self.run, &self.definition),
+            };
             // Ignore a store error here: posting the signal reports it.
             let read = || async { Ok(client.store.described(definition).await.unwrap_or_default()) };
             let check = |values: &_| check_signal(values, definition, message.name, &message.payload);
@@ -348,14 +358,16 @@ impl UntypedHandle {
         let mut posted = self.post(item.clone()).await?;
         let Some(once) = once else { return Ok(posted) };
         loop {
+            let (posted_turn, number) = posted;
             if let Some(turn) = self.confirm(posted, &message, &once).await? {
-                return Ok((turn, posted.1));
+                return Ok((turn, number));
             }
             // The store may have dropped the post as a duplicate just before a rewind freed the ID. Post again.
-            let again = self.post(InboxPost { run: posted.0, ..item.clone() }).await?;
-            if std::mem::replace(&mut posted, again) == again {
+            let again = self.post(InboxPost { run: posted_turn, ..item.clone() }).await?;
+            if again == posted {
                 return Ok(posted);
             }
+            posted = again;
         }
     }
 
@@ -373,9 +385,11 @@ impl UntypedHandle {
             .into());
         }
         loop {
-            if let Some((turn, stored)) = ids.sent_once(run, once).await?.filter(|(_, stored)| stored.number == number)
+            if let Some((turn, stored)) = ids.sent_once(run, once).await?
+                && stored.number == number
             {
-                return message.check(run, once, &stored, client.encoding()).map(|()| Some(turn));
+                message.check(run, once, &stored, client.encoding())?;
+                return Ok(Some(turn));
             }
             // Retry on the current turn, which is the only one that sees the deduplication IDs of all turns.
             let current = self.row().await?.run;

@@ -77,6 +77,7 @@ impl<X: Transaction<Error: Into<ClientError>>> OpenTransaction for KernelTransac
             return Ok((existing, false));
         }
         let mut written = self.write(Write::Create(new.clone())).await;
+        // The store derives the ID of a run from its own seed and the key. Retry with the seed that it has reported.
         if let Err(ClientError::Refused(Refused::WrongRunId { seed })) = written {
             new.run = start_keys::run_id(seed, &new.tenant, &new.definition.saga, Some(&new.key));
             written = self.write(Write::Create(new.clone())).await;
@@ -85,7 +86,10 @@ impl<X: Transaction<Error: Into<ClientError>>> OpenTransaction for KernelTransac
         match written {
             Ok(Written::Existing(row)) => Ok(((row.run, row.definition), false)),
             Ok(_) => Ok(((new.run, new.definition), true)),
-            Err(ClientError::Refused(refused)) => Ok((self.find(&new.tenant, &new.key).await?.ok_or(refused)?, false)),
+            Err(ClientError::Refused(refused)) => {
+                let existing = self.find(&new.tenant, &new.key).await?.ok_or(refused)?;
+                Ok((existing, false))
+            }
             Err(error) => Err(error),
         }
     }

@@ -97,6 +97,7 @@ pub struct Request<T>(pub(super) Result<Operation<T>, ClientError>);
 /// A run that a start or a lookup returned, and how it relates to that request.
 pub(super) type Located = (KnownRun, Origin, Ignored);
 
+/// Converts the result `A` of an operation to the typed value that its caller gets.
 type Then<A, T> = Box<dyn FnOnce(A) -> Result<T, ClientError> + Send>;
 
 pub(super) enum Operation<T> {
@@ -118,6 +119,7 @@ pub(super) enum Operation<T> {
     },
 }
 
+/// A signal or a cancel for the run that has this key.
 pub(super) struct Item {
     pub(super) tenant: String,
     pub(super) key: String,
@@ -146,7 +148,8 @@ impl<T> Request<T> {
             }
             Operation::Find { tenant, key, then } => match open.find(&tenant, &key).await? {
                 Some((run, definition)) => {
-                    then(Some(((run, definition), origin(open, run).await?, Ignored::default())))
+                    let origin = origin(open, run).await?;
+                    then(Some(((run, definition), origin, Ignored::default())))
                 }
                 None => then(None),
             },

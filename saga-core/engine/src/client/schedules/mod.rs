@@ -37,26 +37,30 @@ impl Client {
     #[doc(hidden)]
     pub fn untyped_schedule(&self, name: String, cron: Cron, start: UntypedStart) -> NewSchedule {
         let creates_store_id = !start.skips_lookups;
-        let declared = || {
-            if name.len() > MAX_NAME_LEN || limits::name("", &name).is_err() {
-                return Err(Refused::BadText { what: "the name of a schedule", limit: MAX_NAME_LEN }.into());
-            }
-            let start = start.on(self)?;
-            let mut inputs = start.inputs?;
-            let any_time = cron.validated_calendar().map_err(|error| refusal(&name, error))?.time(Timestamp(0));
-            for why in cron.warnings() {
-                warn!(schedule = name, why, "the schedule may run at other times than intended");
-            }
-            (start.can_begin)(RunId::fresh(), &any_time.put_into(&inputs))?;
-            self.encoding().encode("the input", &mut inputs).map_err(EncodeError::Whole)?;
-            Ok(Declaration::new(start.saga.name, start.saga.version, inputs, cron))
-        };
+        let declared = self.declaration(&name, cron, start);
         NewSchedule {
-            declared: declared(),
+            declared,
             schedule: Schedule { client: self.clone(), name },
             is_rollback: false,
             creates_store_id,
         }
+    }
+
+    /// Validates the name, the cron expression and the input of a schedule, and encodes that input.
+    fn declaration(&self, name: &str, cron: Cron, start: UntypedStart) -> Result<Declaration, ClientError> {
+        if name.len() > MAX_NAME_LEN || limits::name("", name).is_err() {
+            return Err(Refused::BadText { what: "the name of a schedule", limit: MAX_NAME_LEN }.into());
+        }
+        let start = start.on(self)?;
+        let mut inputs = start.inputs?;
+        let any_time = cron.validated_calendar().map_err(|error| refusal(name, error))?.time(Timestamp(0));
+        for why in cron.warnings() {
+            warn!(schedule = name, why, "the schedule may run at other times than intended");
+        }
+        // Each run gets its scheduled time in the input. Check with any time that the saga can read the result.
+        (start.can_begin)(RunId::fresh(), &any_time.put_into(&inputs))?;
+        self.encoding().encode("the input", &mut inputs).map_err(EncodeError::Whole)?;
+        Ok(Declaration::new(start.saga.name, start.saga.version, inputs, cron))
     }
 
     /// Finds the schedule with this name.
@@ -103,7 +107,9 @@ impl Client {
             let row = after.as_ref().map(|after| after.row(name, now)).transpose()?;
             let write = ScheduleWrite { record: record.clone(), ..replace(name, Some(before), row) };
             if table(&*self.store, name)?.write_schedule(write).await? {
-                after.inspect(|after| after.report(name));
+                if let Some(after) = after {
+                    after.report(name);
+                }
                 return Ok(now);
             }
         }
@@ -206,7 +212,10 @@ impl NewSchedule {
                 return Ok(self.schedule);
             }
             loaded.plan.declare(declared.clone(), running);
-            if table(store, name)?.write_schedule(replace(name, before, Some(loaded.row(name, now)?))).await? {
+            let schedules = table(store, name)?;
+            let write = replace(name, before, Some(loaded.row(name, now)?));
+            // The write is a compare-and-swap. If another process has changed the schedule meanwhile, start again.
+            if schedules.write_schedule(write).await? {
                 loaded.report(name);
                 return Ok(self.schedule);
             }

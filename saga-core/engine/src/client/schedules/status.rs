@@ -84,8 +84,8 @@ impl ScheduleStatus {
     /// # Errors
     /// Returns a message that describes the expected input.
     pub fn backfill(&self, from: &str, to: &str) -> Result<ScheduleAction, String> {
-        let (from, to) =
-            self.cron.as_ref().ok_or_else(|| self.in_words())?.period(from, to).map_err(|error| error.to_string())?;
+        let cron = self.cron.as_ref().ok_or_else(|| self.in_words())?;
+        let (from, to) = cron.period(from, to).map_err(|error| error.to_string())?;
         Ok(ScheduleAction::Backfill { from, to })
     }
 
@@ -97,7 +97,10 @@ impl ScheduleStatus {
             (None, None) if self.next.is_empty() => "past its last occurrence".to_owned(),
             (None, None) => "active".to_owned(),
         };
-        self.overdue_in_words().map_or_else(|| state.clone(), |overdue| format!("{state}; {overdue}"))
+        match self.overdue_in_words() {
+            Some(overdue) => format!("{state}; {overdue}"),
+            None => state,
+        }
     }
 
     /// Describes the backlog, if there is one.
