@@ -30,6 +30,7 @@ pub enum LoadError {
 
 /// Encodes an entry for the store. `run`, if given, has the step of the entry's call and the values that it can share.
 pub fn encode(entry: &mut Entry, run: Option<&Run>, encoding: &Encoding) -> Result<NewEntry, String> {
+    // The `step` column also holds a label's search term, or the name of a priority.
     let step = match entry {
         Entry::StepIntended { step, .. } => Some(step.clone()),
         Entry::Labelled { name, value } => Some(value.term(name)),
@@ -39,14 +40,15 @@ pub fn encode(entry: &mut Entry, run: Option<&Run>, encoding: &Encoding) -> Resu
     if let Some(payload) = entry.payload_mut() {
         encoding.encode("a payload", payload).map_err(|error| error.to_string())?;
     }
-    let mut body = match run.and_then(|run| run.large_payloads().split(entry, LARGEST_VALUE)) {
+    let pieces = run.and_then(|run| run.large_payloads().split(entry, LARGEST_VALUE));
+    let serialized = match pieces {
         Some(mut pieces) => {
             encoding.encode("a payload", &mut pieces).map_err(|error| error.to_string())?;
             entry.to_stored_in_pieces(&pieces)
         }
         None => entry.to_stored(),
-    }
-    .map_err(|error| unwritable(&error))?;
+    };
+    let mut body = serialized.map_err(|error| unwritable(&error))?;
     if let Some(run) = run {
         run.write_key_forms(entry, &mut body).map_err(|error| unwritable(&error))?;
     }
@@ -77,6 +79,7 @@ fn decode_after(earlier: Option<&LargePayloads>, stored: &StoredEntry, encoding:
             _ if pieces.plain().is_err() => *inputs = pieces,
             Some(Ok(joined)) => *inputs = joined,
             Some(Err(why)) if !encoding.is_lenient() => return Err(unreadable(why.to_owned())),
+            // A lenient reader gets the inputs for display, with a note in place of each shared value.
             Some(Err(_)) => *inputs = LargePayloads::outline(pieces.bytes()).unwrap_or_else(|| inputs.clone()),
             None => {}
         }
@@ -112,9 +115,9 @@ pub async fn load_remaining(
     loop {
         let after = run.as_ref().map_or(0, |run| run.length);
         let page = encoding.read_journal(store, id, after, limits::LONGEST_BATCH).await?;
-        let last = page.len() < limits::LONGEST_BATCH as usize;
+        let is_last_page = page.len() < limits::LONGEST_BATCH as usize;
         run = fold(run, id, &page, encoding)?;
-        if last {
+        if is_last_page {
             return run.ok_or(LoadError::Broken(Broken::NoBeginning));
         }
     }

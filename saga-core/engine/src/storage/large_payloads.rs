@@ -96,9 +96,11 @@ fn access(blobs: &Blobs, run: RunId) -> Arc<BlobAccess> {
 
 /// Returns the offset of a JSON member value in `body`. Text inside a string cannot match, as its quotes are escaped.
 fn find_value(value: &[u8], body: &[u8]) -> Option<usize> {
-    (2..body.len()).find(|at| body[at - 2..*at] == *b"\":" && body[*at..].starts_with(value))
+    let follows_member_name = |at: usize| body[at - 2..at] == *b"\":";
+    (2..body.len()).find(|&at| follows_member_name(at) && body[at..].starts_with(value))
 }
 
+/// Replaces the payload in a serialized entry or inbox item with a reference to a new blob, if that payload is large.
 async fn offload(
     blobs: &Blobs,
     run: RunId,
@@ -114,7 +116,8 @@ async fn offload(
     let mut writer = BlobWriter::new(access(blobs, run));
     let blob = async { writer.write(&json).await.and(writer.finish().await) };
     let blob = blob.await.map_err(|error| StoreError::Unavailable(error.to_string()))?;
-    *body = [&body[..at], serde_json::json!({ LARGE: blob }).to_string().as_bytes(), &body[at + json.len()..]].concat();
+    let reference = serde_json::json!({ LARGE: blob }).to_string();
+    *body = [&body[..at], reference.as_bytes(), &body[at + json.len()..]].concat();
     Ok(())
 }
 
@@ -123,15 +126,15 @@ fn marker() -> String {
     format!("{{\"{LARGE}\":")
 }
 
+/// Reverses [`offload`]: replaces the reference in `body`, if it has one, with the content of the blob.
 async fn restore(blobs: &Blobs, run: RunId, body: &mut Vec<u8>) -> Result<(), BlobError> {
     let marker = marker();
     let Some(at) = find_value(marker.as_bytes(), body) else { return Ok(()) };
     let reference = &body[at + marker.len()..];
     let mut values = serde_json::Deserializer::from_slice(reference).into_iter::<Blob>();
     // Leave anything malformed for the entry's decoder to report.
-    let (Some(Ok(blob)), Some((b'}', rest))) = (values.next(), reference[values.byte_offset()..].split_first()) else {
-        return Ok(());
-    };
+    let Some(Ok(blob)) = values.next() else { return Ok(()) };
+    let Some(rest) = reference[values.byte_offset()..].strip_prefix(b"}") else { return Ok(()) };
     let mut reader = BlobReader::open(Some(access(blobs, run)), &blob).await?;
     let mut restored = body[..at].to_vec();
     while let Some(chunk) = reader.next().await? {

@@ -32,16 +32,17 @@ pub(crate) fn from_inputs(run: &Run, labels: Option<Labels>) -> Vec<Entry> {
 
 /// If `entry` refers to blobs of other runs, returns the `UsesBlobs` entry that must precede it.
 pub(crate) fn blobs_in(run: &Run, entry: &mut Entry) -> Option<Entry> {
-    let arrives = matches!(
+    let brings_a_payload = matches!(
         entry,
         Entry::ChildReported { .. } | Entry::SignalReceived { .. } | Entry::StepDone { .. } | Entry::StepFailed { .. }
     );
-    if !arrives {
+    if !brings_a_payload {
         return None;
     }
     foreign_blobs(run, entry.payload_mut().map(|payload| &*payload))
 }
 
+/// Returns the `UsesBlobs` entry for the other runs whose blobs `values` refer to, unless `run` records all of them.
 fn foreign_blobs<'a>(run: &Run, values: impl IntoIterator<Item = &'a Payload>) -> Option<Entry> {
     let mut new = BTreeSet::new();
     for value in values {

@@ -57,7 +57,9 @@ impl PreparedRun {
     }
 
     pub(crate) fn with_priority(mut self, priority: Option<Priority>, encoding: &Encoding) -> Result<Self, String> {
-        priority.into_iter().try_for_each(|priority| self.add(Entry::prioritized(priority), encoding))?;
+        if let Some(priority) = priority {
+            self.add(Entry::prioritized(priority), encoding)?;
+        }
         Ok(self)
     }
 
@@ -68,18 +70,24 @@ impl PreparedRun {
 
     /// Records whether the run may already have existed in a lost period, with the same keys.
     pub(crate) fn with_recovery(mut self, events: Vec<RecoveryEvent>, encoding: &Encoding) -> Result<Self, String> {
-        events.into_iter().try_for_each(|event| self.add(Entry::Recovery(event), encoding))?;
+        for event in events {
+            self.add(Entry::Recovery(event), encoding)?;
+        }
         Ok(self)
     }
 
     pub(crate) fn with_metadata(mut self, labels: Option<Labels>, encoding: &Encoding) -> Result<PreparedRun, String> {
-        super::metadata::missing(&self.run, labels).into_iter().try_for_each(|entry| self.add(entry, encoding))?;
+        for entry in super::metadata::missing(&self.run, labels) {
+            self.add(entry, encoding)?;
+        }
         Ok(self)
     }
 
     /// Adds the metadata entries except the trace, for a run that a worker starts outside any caller's span.
     pub(crate) fn with_labels(mut self, labels: Option<Labels>, encoding: &Encoding) -> Result<PreparedRun, String> {
-        super::metadata::from_inputs(&self.run, labels).into_iter().try_for_each(|entry| self.add(entry, encoding))?;
+        for entry in super::metadata::from_inputs(&self.run, labels) {
+            self.add(entry, encoding)?;
+        }
         Ok(self)
     }
 

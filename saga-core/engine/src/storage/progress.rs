@@ -59,7 +59,8 @@ async fn write_reports(run: RunId, register: AttemptRegister, reporter: Arc<Repo
                 reporter.note_stored(version, written.clone());
             }
             Err(error) => {
-                if !std::mem::replace(&mut is_failing, true) {
+                if !is_failing {
+                    is_failing = true;
                     warn!(%run, %error, "could not store the progress of a step: the worker keeps trying");
                 }
                 tokio::time::sleep(RETRY_DELAY).await;

@@ -122,7 +122,10 @@ impl Writer {
         };
         let claimant = if recipients > 0 { self.claimant.get().and_then(Weak::upgrade) } else { None };
         let request = claimant.and_then(|claimant| claimant.claim_with(&write));
-        let (direct, claim) = request.map(|request| (request.claim, (request.receive, recipients))).unzip();
+        let (direct, claim) = match request {
+            Some(ClaimRequest { claim, receive }) => (Some(claim), Some((receive, recipients))),
+            None => (None, None),
+        };
         let operation = Operation::with_extras(write, Extras { claim: direct, register });
         let (sender, result) = oneshot::channel();
         if let Some(committer) = self.queue.push((operation, Reply { sender, claim }), 1) {
@@ -161,9 +164,11 @@ async fn gather(committer: &Committer<Job>) {
     let mut before = None;
     for _ in 0..MAX_YIELDS {
         let waiting = committer.waiting();
-        if waiting >= SECOND_COMMIT_FROM || before.replace(waiting) == Some(waiting) {
+        let has_stopped_growing = before == Some(waiting);
+        if waiting >= SECOND_COMMIT_FROM || has_stopped_growing {
             break;
         }
+        before = Some(waiting);
         yield_to_ready_tasks().await;
     }
 }
@@ -173,9 +178,10 @@ async fn gather(committer: &Committer<Job>) {
 async fn yield_to_ready_tasks() {
     let mut has_yielded = false;
     let yielding = std::future::poll_fn(|context| {
-        if std::mem::replace(&mut has_yielded, true) {
+        if has_yielded {
             return Poll::Ready(());
         }
+        has_yielded = true;
         context.waker().wake_by_ref();
         Poll::Pending
     });

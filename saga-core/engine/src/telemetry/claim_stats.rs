@@ -38,7 +38,8 @@ impl ClaimStats {
         counters.waited = counters.waited.max(waited);
         if let Some(worker) = &claimed.lost_by {
             metrics::counter!("saga_runs_taken_over_total").increment(1);
-            if claimed.due > claimed.at {
+            let is_before_expiry = claimed.due > claimed.at;
+            if is_before_expiry {
                 warn!(run = %claimed.row.run, lost_by = %worker, "took over a run from a worker whose process has ended");
             } else {
                 warn!(run = %claimed.row.run, lost_by = %worker, "took over a run from a worker that did not renew its lease");

@@ -21,18 +21,18 @@ pub(crate) fn log_committed(run: &Run, definition: &Definition, entries: &[Entry
         let attempt = |call, phase| Attempt { run, definition, call, phase, later: &entries[index + 1..] };
         match entry {
             Entry::AttemptFailed { call, phase, report, again_in, .. } => {
-                attempt(*call, *phase).log_failure(report, *again_in, false);
+                attempt(*call, *phase).log_failure(report, *again_in, Source::Attempt);
             }
             Entry::AttemptDeferred { call, phase, report, again_in, .. } => {
-                attempt(*call, *phase).log_failure(report, Some(*again_in), false);
+                attempt(*call, *phase).log_failure(report, Some(*again_in), Source::Attempt);
             }
             Entry::AttemptLost { call, phase } => {
                 let report = Code::WorkerLost.report(Class::Unknown, "the worker was lost during the attempt");
-                attempt(*call, *phase).log_failure(&report, None, true);
+                attempt(*call, *phase).log_failure(&report, None, Source::Engine);
             }
             Entry::AttemptInterrupted { call, phase } => {
                 let report = Code::Interrupted.report(Class::Unknown, "the worker interrupted the attempt");
-                attempt(*call, *phase).log_failure(&report, None, true);
+                attempt(*call, *phase).log_failure(&report, None, Source::Engine);
             }
             Entry::Looked { call, found, again_in } => attempt(*call, Phase::Check).log_check(found, *again_in),
             Entry::Undone { call, by } => attempt(*call, Phase::Undo).log_undo(*by),
@@ -96,6 +96,15 @@ fn one_line(text: &str) -> String {
     text.replace(|character: char| character.is_control() || matches!(character, '\u{2028}' | '\u{2029}'), " ")
 }
 
+/// The origin of a failure's message.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Source {
+    /// The attempt has ended with it, so it may quote a redacted value.
+    Attempt,
+    /// The engine reports a lost or interrupted attempt with a fixed text, which quotes no value.
+    Engine,
+}
+
 /// An attempt that has ended.
 struct Attempt<'a> {
     run: &'a Run,
@@ -127,7 +136,8 @@ impl Attempt<'_> {
     fn next(&self, again_in: Option<Duration>) -> (Option<&'static str>, Option<u64>) {
         let decided = self.later.iter().find_map(|entry| match entry {
             Entry::AttemptStarted { call, phase, .. } if *call == self.call => {
-                Some(if *phase == self.phase || *phase == Phase::Forward { "retry" } else { phase.name() })
+                let is_retry = *phase == self.phase || *phase == Phase::Forward;
+                Some(if is_retry { "retry" } else { phase.name() })
             }
             Entry::StepFailed { call, .. } if *call == self.call => Some("fail"),
             Entry::ReviewOpened { call, .. } if *call == Some(self.call) => Some("review"),
@@ -151,8 +161,7 @@ impl Attempt<'_> {
         self.run.cause.is_none() && is_safe_to_repeat
     }
 
-    /// `is_internal` means that the message is the engine's own, and so quotes no value.
-    fn log_failure(&self, report: &FailureReport, again_in: Option<Duration>, is_internal: bool) {
+    fn log_failure(&self, report: &FailureReport, again_in: Option<Duration>, source: Source) {
         let run = self.run.id;
         let saga = &self.run.saga;
         let step = self.step();
@@ -162,7 +171,7 @@ impl Attempt<'_> {
         let code = report.code.as_deref().map(one_line);
         let again_in = if again_in.is_some() && self.may_be_retried() { again_in } else { None };
         let (next, retry_in_ms) = self.next(again_in);
-        let is_hidden = !is_internal && redacts(self.definition, step);
+        let is_hidden = source == Source::Attempt && redacts(self.definition, step);
         let reason = if is_hidden { REDACTED.to_owned() } else { one_line(&report.message) };
         let class = match report.class {
             Class::Transient => "transient",
@@ -170,9 +179,8 @@ impl Attempt<'_> {
             Class::Unknown => "unknown",
         };
         // A refused step is a normal business outcome, and `run_due` interrupts a healthy import in every invocation.
-        let resumes = is_internal
-            && code.as_deref() == Some(Code::Interrupted.name())
-            && self.run.checkpoint(self.call).is_some();
+        let is_interrupted = source == Source::Engine && code.as_deref() == Some(Code::Interrupted.name());
+        let resumes = is_interrupted && self.run.checkpoint(self.call).is_some();
         let is_expected = report.class == Class::Refused || resumes;
         if self.phase == Phase::Forward && is_expected {
             info!(%run, saga, step, call, phase, attempt, class, code, reason, next, retry_in_ms, "attempt failed");

@@ -38,7 +38,10 @@ impl Fields {
 
     /// Returns the value of a field that repeats another one under its name for OpenTelemetry.
     fn repeated<T>(self, value: T) -> Option<T> {
-        self.unless_usual(true, value)
+        match self {
+            Fields::All => Some(value),
+            Fields::Lean => None,
+        }
     }
 
     /// Returns the value of a field that a lean span has only if it is not the usual one.
