@@ -1,6 +1,6 @@
 //! Updates the `saga_amount` gauges, using only a small share of the store's time however many runs are open.
 
-use super::figures::Figure;
+use super::figures::{Audience, Figure};
 use super::scheduler::{Context, Spawner, Ticker};
 use crate::client::amounts::{Sums, total};
 use saga_store::RunFilter;
@@ -25,7 +25,7 @@ async fn run(Context { shared, .. }: Context, mut ticker: Ticker, saga: &'static
             let amounts = total(&*shared.store, &shared.encoding, filter.clone().into()).await?;
             Ok(BTreeMap::from_iter(amounts.by_currency().map(|(currency, sums)| (currency.to_owned(), sums))))
         };
-        match figure.update(&shared, false, count).await {
+        match figure.update(&shared, Audience::AllWorkers, count).await {
             Ok(Some(amounts)) => {
                 // Reset the currencies that no longer occur.
                 gauges.values_mut().for_each(|sums| *sums = Sums::default());

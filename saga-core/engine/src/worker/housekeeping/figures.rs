@@ -29,6 +29,13 @@ struct State {
     owner: Option<(String, Timestamp)>,
 }
 
+/// The workers for which a value is computed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Audience {
+    AllWorkers,
+    ThisWorker,
+}
+
 pub(super) struct Figure {
     register_name: String,
     max_pause: Duration,
@@ -44,17 +51,18 @@ impl Figure {
     }
 
     /// Returns a new value if there is one. It comes from `compute` if it is this worker's turn, and otherwise from the
-    /// register. With `is_own`, the worker computes a value for itself alone, and leaves the register untouched.
+    /// register. With [`Audience::ThisWorker`], the worker computes a value for itself alone, and leaves the
+    /// register untouched.
     pub(super) async fn update<T: Serialize + DeserializeOwned>(
         &mut self,
         shared: &Shared,
-        is_own: bool,
+        audience: Audience,
         compute: impl Future<Output = Result<T, StoreError>>,
     ) -> Result<Option<T>, StoreError> {
         let now = shared.clock.now();
         let last_pause = std::mem::replace(&mut self.pause, MIN_PAUSE).max(MIN_PAUSE);
         // In paused time, the writes would keep the workers of a memory store from ever becoming idle.
-        let is_shared = !is_own && !shared.paused_time.is_paused();
+        let is_shared = audience == Audience::AllWorkers && !shared.paused_time.is_paused();
         let register = match shared.store.registers() {
             Some(registers) if is_shared => families::FIGURE.named::<State>(registers, self.register_name.clone()),
             _ => return self.timed(compute).await.map(Some),

@@ -1,7 +1,7 @@
 //! The gauge `saga_limit_waiting`. Each worker adds the attempts that wait in its memory, and one worker adds the runs in
 //! the stored queues. The sum over all workers is therefore the total.
 
-use super::figures::Figure;
+use super::figures::{Audience, Figure};
 use super::scheduler::{Context, Spawner, Ticker};
 use crate::runtime::limit_waiters::prefix_of_limit;
 use crate::runtime::shared::Shared;
@@ -25,9 +25,10 @@ async fn run(Context { shared, .. }: Context, mut ticker: Ticker, limit: &'stati
     let mut gauge = waiting_gauge(limit);
     let mut figure = Figure::new(&format!("limit {limit}"), MAX_PAUSE);
     while ticker.tick().await {
+        // The count is not shared through the figure. It stays 0 unless this worker counts, so only one worker adds it.
         let mut stored = 0;
         let count = async { count_stored(&shared, limit).await.map(|count| stored = count) };
-        if let Err(error) = figure.update(&shared, false, count).await {
+        if let Err(error) = figure.update(&shared, Audience::AllWorkers, count).await {
             count_store_error("count");
             warn!(limit, %error, "could not count the runs that wait at a limit; the worker tries again");
         }

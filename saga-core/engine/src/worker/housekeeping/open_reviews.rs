@@ -1,7 +1,7 @@
 //! Updates the gauge of open reviews from the store. The gauge therefore includes reviews opened by programs that
 //! export no metrics, such as `saga reconcile`. The same scan finds reviews with an outdated owner.
 
-use super::figures::Figure;
+use super::figures::{Audience, Figure};
 use super::scheduler::{Context, Spawner, Ticker, warn_if_failed};
 use crate::client::Client;
 use crate::runtime::shared::Shared;
@@ -24,13 +24,15 @@ pub(super) fn start(spawner: &mut Spawner<'_>) {
 async fn run(Context { shared, client }: Context, mut ticker: Ticker) {
     let mut shares = HashMap::new();
     let mut figure = Figure::new("open reviews", MAX_PAUSE);
-    let has_owners = has_owners(&shared);
+    // The count also moves reviews to their configured owners, so a worker that knows any cannot leave it to others.
+    let audience = if has_owners(&shared) { Audience::ThisWorker } else { Audience::AllWorkers };
     while ticker.tick().await {
-        match figure.update(&shared, has_owners, count(&shared, &client)).await {
+        match figure.update(&shared, audience, count(&shared, &client)).await {
             Ok(Some(counts)) => {
                 for reason in Reason::every() {
                     let register = || GaugeShare::of(metrics::gauge!("saga_reviews_open", "reason" => reason.name()));
-                    shares.entry(reason).or_insert_with(register).set(counts.get(&reason).copied().unwrap_or(0));
+                    let open = counts.get(&reason).copied().unwrap_or(0);
+                    shares.entry(reason).or_insert_with(register).set(open);
                 }
                 metrics::counter!("saga_review_counts_total").increment(1);
             }
@@ -61,7 +63,9 @@ async fn count(shared: &Shared, client: &Client) -> Result<Counts, StoreError> {
     let mut page = Page::first(limits::LONGEST_BATCH);
     loop {
         let reviews = shared.store.reviews(true, page).await?;
-        reviews.iter().for_each(|review| *counts.entry(review.reason).or_default() += 1);
+        for review in &reviews {
+            *counts.entry(review.reason).or_default() += 1;
+        }
         // Level 0 means that the review has never been escalated.
         for row in reviews.iter().filter(|row| row.level == 0) {
             owners::reassign(shared, client, row.run, row.review, &row.saga, &row.owner).await;

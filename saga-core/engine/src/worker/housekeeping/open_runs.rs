@@ -2,7 +2,7 @@
 //!
 //! The count also finds the revisions that have lost their workers, which this worker then tries to take over.
 
-use super::figures::Figure;
+use super::figures::{Audience, Figure};
 use super::scheduler::{Context, Spawner, Ticker};
 use crate::runtime::revisions::take_over;
 use crate::runtime::shared::Shared;
@@ -71,11 +71,11 @@ pub(super) fn start(spawner: &mut Spawner<'_>) {
 async fn run(Context { shared, .. }: Context, mut ticker: Ticker) {
     let mut share = Share::default();
     let mut figure = Figure::new("open runs", MAX_PAUSE);
-    let mut is_first = true;
+    // A new worker counts for itself, because the deploy that started it may have left runs without a worker.
+    let mut audience = Audience::ThisWorker;
     while ticker.tick().await {
         let counted = async {
-            // A new worker counts for itself, because the deploy that started it may have left runs without a worker.
-            let Some(groups) = figure.update(&shared, is_first, read_groups(&shared)).await? else { return Ok(None) };
+            let Some(groups) = figure.update(&shared, audience, read_groups(&shared)).await? else { return Ok(None) };
             count(&shared, groups).await.map(Some)
         };
         let timed_out = |_| Err(StoreError::Unavailable(format!("no response within {MAX_PAUSE:?}")));
@@ -90,7 +90,7 @@ async fn run(Context { shared, .. }: Context, mut ticker: Ticker) {
                 warn!(%error, "could not count the open runs; the worker tries again");
             }
         }
-        is_first = false;
+        audience = Audience::AllWorkers;
         ticker.reset_after(figure.pause);
     }
 }
@@ -107,11 +107,13 @@ struct Group {
 }
 
 async fn read_groups(shared: &Shared) -> Result<Vec<Group>, StoreError> {
-    let group = |OpenRuns {
-                     definition: DefinitionRow { saga, version, fingerprint }, state, open, overdue, ..
-                 }| Group { saga, version, fingerprint, state, open, overdue };
-    let groups = shared.store.open_runs(shared.store.now().await?.minus(OVERDUE_AFTER)).await?;
-    Ok(groups.into_iter().map(group).collect())
+    let overdue_before = shared.store.now().await?.minus(OVERDUE_AFTER);
+    let mut groups = Vec::new();
+    for OpenRuns { definition, state, open, overdue, .. } in shared.store.open_runs(overdue_before).await? {
+        let DefinitionRow { saga, version, fingerprint } = definition;
+        groups.push(Group { saga, version, fingerprint, state, open, overdue });
+    }
+    Ok(groups)
 }
 
 fn open_states() -> impl Iterator<Item = State> {
@@ -126,14 +128,16 @@ fn without_worker(counts: &HashMap<Series, u64>) -> BTreeMap<(String, u32), u64>
     runs.collect()
 }
 
+/// Computes the value of each gauge. It also updates `Shared::peers`, and takes over the revisions that it can.
 async fn count(shared: &Shared, groups: Vec<Group>) -> Result<HashMap<Series, u64>, StoreError> {
-    let is_foreign = |definition: &DefinitionRow| shared.registry.get(definition).is_none();
     let workers = shared.store.workers().await?;
-    let own = shared.registry.rows();
-    let peers = workers.iter().filter(|worker| own.iter().all(|definition| worker.definitions.contains(definition)));
+    let registered = shared.registry.rows();
+    let peers =
+        workers.iter().filter(|worker| registered.iter().all(|definition| worker.definitions.contains(definition)));
     shared.peers.store(peers.count(), Ordering::Relaxed);
     let mut counts = HashMap::new();
-    for DefinitionRow { saga, version, .. } in own {
+    // The series of this worker's sagas are exported even if they have no runs.
+    for DefinitionRow { saga, version, .. } in registered {
         counts.extend(open_states().map(|state| (Series::Open(saga.clone(), state), 0)));
         counts.extend([(Series::Overdue(saga.clone()), 0), (Series::WithoutWorker(saga, version), 0)]);
     }
@@ -143,10 +147,9 @@ async fn count(shared: &Shared, groups: Vec<Group>) -> Result<HashMap<Series, u6
         add(Series::Open(definition.saga.clone(), state), open);
         // The runs of a paused saga wait on purpose.
         add(Series::Overdue(definition.saga.clone()), if shared.paused.has(&definition) { 0 } else { overdue });
-        if is_foreign(&definition)
-            && !workers.iter().any(|worker| worker.definitions.contains(&definition))
-            && !take_over(shared, &definition).await?
-        {
+        let is_registered_here = shared.registry.get(&definition).is_some();
+        let has_worker = is_registered_here || workers.iter().any(|worker| worker.definitions.contains(&definition));
+        if !has_worker && !take_over(shared, &definition).await? {
             add(Series::WithoutWorker(definition.saga, definition.version), open);
         }
     }

@@ -61,7 +61,10 @@ pub(super) async fn prepare_once(cx: &Context) {
 
 /// Does what a new worker has to do once.
 async fn prepare(shared: &Shared) -> Result<(), ClientError> {
-    resume_stuck(shared).await.and(create_store_id(shared).await)
+    // The second job runs even if the first one fails.
+    let resumed = resume_stuck(shared).await;
+    let created = create_store_id(shared).await;
+    resumed.and(created)
 }
 
 /// Creates the store's ID for schedules that were declared without it, so that backups have it before their next runs.
@@ -93,7 +96,7 @@ pub(crate) async fn start_due(shared: &Shared, ahead: Duration) -> Result<Option
     let Some(table) = shared.store.schedules() else { return Ok(None) };
     let sagas = shared.registry.rows().into_iter().map(|row| row.saga).collect();
     let now = shared.store.now().await?;
-    let mut again = None;
+    let mut next_due_in: Option<Duration> = None;
     let mut failure = None;
     for row in table.due_schedules(Some(sagas), now.plus(ahead), BATCH).await? {
         let mut remaining = row.due.map_or(Duration::MAX, |due| due.since(now));
@@ -112,9 +115,12 @@ pub(crate) async fn start_due(shared: &Shared, ahead: Duration) -> Result<Option
                 Err(error) => failure = Some(error),
             }
         }
-        again = again.into_iter().chain([remaining]).min();
+        next_due_in = Some(next_due_in.map_or(remaining, |earliest| earliest.min(remaining)));
     }
-    failure.map_or(Ok(again), Err)
+    match failure {
+        Some(error) => Err(error),
+        None => Ok(next_due_in),
+    }
 }
 
 /// Whether this worker handled a due schedule, or left it to another worker.
@@ -123,6 +129,7 @@ enum Advanced {
     LeftToOthers,
 }
 
+/// Starts the runs of one due schedule, in the same compare-and-swap write that replaces its row `before`.
 async fn advance(
     shared: &Shared,
     table: &dyn ScheduleStore,
@@ -131,10 +138,10 @@ async fn advance(
 ) -> Result<Advanced, ClientError> {
     shared.losses.verify_after_pause().await?;
     let name = &before.name.clone();
-    let later = |row: ScheduleRow| ScheduleRow { due: Some(now.plus(RETRY)), waits_for: None, ..row };
+    let postponed = |row: ScheduleRow| ScheduleRow { due: Some(now.plus(RETRY)), waits_for: None, ..row };
     let mut loaded = match LoadedSchedule::of(&*shared.store, &before, now).await {
         Err(unreadable @ ClientError::Schedule { .. }) => {
-            table.write_schedule(replace(name, Some(before.clone()), Some(later(before)))).await?;
+            table.write_schedule(replace(name, Some(before.clone()), Some(postponed(before)))).await?;
             return Err(unreadable);
         }
         loaded => loaded?,
@@ -149,10 +156,12 @@ async fn advance(
         }
         warn!(schedule = name, why, "the worker cannot start the run of a schedule");
     }
-    loaded.plan.awaits_rollout &= starts.is_empty();
+    if !starts.is_empty() {
+        loaded.plan.awaits_rollout = false;
+    }
     let row = loaded.row(name, now)?;
     let count = starts.len() as u64;
-    let row = if loaded.plan.problem.is_some() { later(row) } else { row };
+    let row = if loaded.plan.problem.is_some() { postponed(row) } else { row };
     if table.write_schedule(ScheduleWrite { starts, ..replace(name, Some(before), Some(row)) }).await? {
         loaded.report(name);
         metrics::counter!("saga_runs_started_total", "saga" => loaded.plan.declared.saga).increment(count);
@@ -170,7 +179,7 @@ async fn others_may_start(shared: &Shared, declared: &Declaration) -> Result<boo
 /// Returns the runs to start now. An occurrence whose run cannot be prepared stays in the backlog.
 fn take_runs(
     shared: &Shared,
-    store: Option<Uuid>,
+    store_id: Option<Uuid>,
     name: &str,
     loaded: &mut LoadedSchedule,
     now: Timestamp,
@@ -178,10 +187,14 @@ fn take_runs(
     let mut starts = Vec::new();
     loaded.plan.problem = None;
     while starts.len() < BATCH as usize {
+        // Take the occurrence from a copy, which replaces the plan only once the run is prepared.
         let mut plan = loaded.plan.clone();
         let Some((time, backfilled)) = plan.take(loaded.open.is_some()) else { break };
         let names = [name, &plan.declared.tenant, &plan.declared.saga];
-        let run = store.map_or_else(RunId::fresh, |store| scheduled_run(store, names, time.instant(), backfilled));
+        let run = match store_id {
+            Some(store_id) => scheduled_run(store_id, names, time.instant(), backfilled),
+            None => RunId::fresh(),
+        };
         match new_run(shared, run, name, &plan.declared, time, backfilled.unwrap_or(time.instant()), now) {
             Ok(new) => {
                 plan.last_run = Some((new.tenant.clone(), new.key.clone()));

@@ -30,7 +30,9 @@ struct Cursors {
 pub(super) fn interval(shared: &Shared) -> Duration {
     let grace = shared.settings.missing_after;
     let longest = MAX_INTERVAL.max(grace / 16);
-    (grace / 2).min(longest).mul_f64(0.75 + 0.5 * shared.random.jitter())
+    let average = (grace / 2).min(longest);
+    // Vary it by up to 25% either way.
+    average.mul_f64(0.75 + 0.5 * shared.random.jitter())
 }
 
 pub(super) fn start(spawner: &mut Spawner<'_>) {

@@ -74,11 +74,12 @@ impl Invocation {
             if !was_drained || has_advanced_schedules {
                 continue;
             }
-            if shared.leases.total_added() == leases_before && matches!(next_due::has_queues(shared).await, Ok(true)) {
+            let has_taken_no_run = || shared.leases.total_added() == leases_before;
+            if has_taken_no_run() && matches!(next_due::has_queues(shared).await, Ok(true)) {
                 sleep(QUEUE_WAIT).await;
             }
             claim::claim_once(&self.worker).await;
-            if drained(shared, Instant::now() + ROUND).await && shared.leases.total_added() == leases_before {
+            if drained(shared, Instant::now() + ROUND).await && has_taken_no_run() {
                 return;
             }
         }
@@ -117,7 +118,11 @@ impl Invocation {
         while Arc::strong_count(&shared) > 1 && Instant::now() < until {
             sleep(Duration::from_millis(1)).await;
         }
-        Ok(DueReport::new(next_due_in.unwrap_or(Ok(Some(Duration::ZERO)))?))
+        match next_due_in {
+            Ok(next_due_in) => Ok(DueReport::new(next_due_in?)),
+            // The budget ended before the next due time was known, so ask for another invocation at once.
+            Err(_) => Ok(DueReport::new(Some(Duration::ZERO))),
+        }
     }
 }
 

@@ -30,7 +30,9 @@ pub(super) async fn next_due_in(shared: &Shared, has_notifier: bool) -> Result<O
     // A recovery wakes its runs only some seconds after it has started.
     let is_recovering = shared.losses.open_recovery().is_some();
     let awaits_notices = has_notifier && may_have_notices(shared).await?;
-    if has_unread_runs || is_recovering || awaits_notices || has_queues(shared).await? {
+    // Some work has no known due time, so the next invocation has to look for it.
+    let needs_recheck = has_unread_runs || is_recovering || awaits_notices;
+    if needs_recheck || has_queues(shared).await? {
         times.push(shared.clock.now().plus(DueReport::RECHECK));
     }
     let now = shared.store.now().await?;
