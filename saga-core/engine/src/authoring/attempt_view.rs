@@ -167,6 +167,7 @@ impl Requests {
 
     /// Returns the basis of the step's error `E`, given the one that its value claims.
     pub(super) fn basis_of<E>(&self, claimed: Basis) -> Basis {
+        // If `?` has returned an error of another type than `E`, a `From` impl has converted it.
         let is_converted = self.propagated_error.lock().take().is_some_and(|name| name != type_name::<E>());
         if claimed == Basis::Declared && is_converted { Basis::Converted } else { claimed }
     }

@@ -244,6 +244,7 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
         };
         let outcome = match &row.state {
             BarrierState::Absent if row.epoch == self.cx.fence().epoch => return Ok(locked),
+            // A later lease has raised the epoch, and its check may already have reported "not applied".
             BarrierState::Absent => own_failure(Class::Transient, Code::LeaseLost, LEASE_LOST),
             BarrierState::Applied(stored) => match stored.decode::<S>(&locked.encoding) {
                 Ok((payload, _)) => Outcome::Done(payload),
@@ -288,6 +289,7 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
             (BarrierState::Absent, Some(_)) => {
                 Err(locked.roll_back(own_failure(Class::Refused, Code::NoBarrierRow, NO_ROW).into()).await)
             }
+            // There is nothing to undo. Recording the undo makes the row refuse a late attempt of the step.
             (BarrierState::Absent, None) | (BarrierState::Undone, _) => {
                 Err(locked.commit(BarrierState::Undone, Outcome::Undone).await)
             }

@@ -433,7 +433,8 @@ impl<E> StepCx<E> {
     /// Sets the declared type of checkpoints. Only the step itself saves them.
     pub(super) fn with_checkpoints(self, declared: Option<CheckpointType>, is_step: bool) -> StepCx<E> {
         self.configured(|requests| {
-            (requests.checkpoint_type, requests.saves_checkpoints) = (declared, is_step && declared.is_some());
+            requests.checkpoint_type = declared;
+            requests.saves_checkpoints = is_step && declared.is_some();
         })
     }
 

@@ -28,7 +28,7 @@ pub fn limit_key(key: KeyOf, run: RunId, inputs: &Payload, evidence: &[(CallNumb
         warn!(%run, "cannot compute a `limit_key`: the call shares one key with all other such calls");
         return String::new();
     };
-    // One step may take an ID as a number, and another as text.
+    // One step may take an ID as a number, and another as text, so the JSON values `7` and `"7"` both become `7`.
     serde_json::from_slice(value.bytes()).unwrap_or_else(|_| value.text())
 }
 
@@ -90,10 +90,11 @@ impl Once {
     pub fn key(&self, tenant: &str, inputs: &InputReader<'_>) -> Result<String, String> {
         let value = catch_panic(|| (self.value)(inputs)).ok_or("the expression panicked")?;
         let value = value.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
-        // One step may take an ID as a number, and another as text.
+        // One step may take an ID as a number, and another as text. Quote an integer, so that `7` claims the key `"7"`.
         let is_integer = value.bytes().iter().all(|byte| byte.is_ascii_digit() || *byte == b'-');
         let value = if is_integer { Payload::from_bytes([b"\"", value.bytes(), b"\""].concat()) } else { value };
-        Ok(Payload::written(&(tenant, self.name, value.digest())).map_err(|error| error.to_string())?.digest())
+        let claim = Payload::written(&(tenant, self.name, value.digest())).map_err(|error| error.to_string())?;
+        Ok(claim.digest())
     }
 }
 

@@ -61,6 +61,12 @@ impl Findings {
 
     /// Corrects the result of a check or an undo that claims more than its lookups show.
     pub(super) fn correct(&self, outcome: &mut Outcome) {
+        self.correct_by_payment(outcome);
+        self.correct_by_search(outcome);
+    }
+
+    /// Makes the result of a check agree with the state of the payment that it has fetched.
+    fn correct_by_payment(&self, outcome: &mut Outcome) {
         if let (Outcome::Found(result), Some(payment)) = (&mut *outcome, self.payment) {
             match (&*result, payment.state) {
                 (CheckResult::Applied(_), PaymentState::Declined) => *result = CheckResult::NotApplied,
@@ -69,6 +75,10 @@ impl Findings {
                 _ => {}
             }
         }
+    }
+
+    /// Turns a claim that the effect is absent into an unknown outcome, if the claim rests on a lagging search.
+    fn correct_by_search(&self, outcome: &mut Outcome) {
         if claims_absence(outcome)
             && let Some(search) = self.search
         {

@@ -187,8 +187,8 @@ impl<'a> InputReader<'a> {
     /// Returns the first input that has a value, but is not among the `known` parameters.
     pub(super) fn unknown_parameter(payload: &Payload, known: &[(&'static str, ShapeOf)]) -> Option<Unread> {
         let reader = InputReader::new(RunId(uuid::Uuid::nil()), payload, &[]).ok()?;
-        let is_unknown = |member: &&Member<'_>| known.iter().all(|(name, _)| *name != member.name);
-        let member = reader.members.iter().filter(is_unknown).find(|member| member.text.get() != "null")?;
+        let is_known = |member: &Member<'_>| known.iter().any(|(name, _)| *name == member.name);
+        let member = reader.members.iter().find(|member| !is_known(member) && member.text.get() != "null")?;
         Some(Unread::Field { input: "", name: member.name.to_string() })
     }
 

@@ -207,8 +207,14 @@ pub struct All<'a, T, E> {
 impl<'a, T, E> All<'a, T, E> {
     /// Creates an empty set that runs at most `limit` branches at a time. Used by generated code.
     pub fn at_most(limit: usize) -> Self {
-        let (branches, wakers, wakeups) = Default::default();
-        All { branches, wakers, wakeups, in_flight: 0, has_failed: false, limit: limit.max(1) }
+        All {
+            branches: Vec::new(),
+            wakers: Vec::new(),
+            wakeups: Wakeups::default(),
+            in_flight: 0,
+            has_failed: false,
+            limit: limit.max(1),
+        }
     }
 
     /// Adds a branch. Used by generated code.
@@ -229,12 +235,17 @@ impl<'a, T, E> All<'a, T, E> {
         while let Some(number) = self.wakeups.take_from(first).or_else(|| self.start_next()) {
             first = number + 1;
             let branch = &mut self.branches[number];
-            if branch.ended.is_none() && branch.drive(&mut Context::from_waker(&self.wakers[number])) {
-                self.in_flight -= 1;
-                self.has_failed |= branch.failed();
-                if branch.ended.as_ref().is_some_and(wins) {
-                    return Poll::Ready(Some(number));
-                }
+            if branch.ended.is_some() {
+                continue;
+            }
+            let has_finished = branch.drive(&mut Context::from_waker(&self.wakers[number]));
+            if !has_finished {
+                continue;
+            }
+            self.in_flight -= 1;
+            self.has_failed |= branch.failed();
+            if branch.ended.as_ref().is_some_and(wins) {
+                return Poll::Ready(Some(number));
             }
         }
         if self.in_flight == 0 { Poll::Ready(None) } else { Poll::Pending }
@@ -243,7 +254,9 @@ impl<'a, T, E> All<'a, T, E> {
     /// Starts the next branch if one may start, and returns its number.
     fn start_next(&mut self) -> Option<usize> {
         let number = self.wakers.len();
-        if self.in_flight == self.limit || self.has_failed || number == self.branches.len() {
+        let is_at_limit = self.in_flight == self.limit;
+        let have_all_started = number == self.branches.len();
+        if is_at_limit || have_all_started || self.has_failed {
             return None;
         }
         self.wakers.push(self.wakeups.waker(number));

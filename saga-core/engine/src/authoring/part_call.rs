@@ -50,7 +50,11 @@ impl<P, F: Future> Future for PartCall<P, F> {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
         let Some(stub) = &mut self.stub else { return self.body.as_mut().poll(context) };
-        ready!(stub.as_mut().poll(context)).map(self.unpack).map_or(Poll::Pending, Poll::Ready)
+        match ready!(stub.as_mut().poll(context)) {
+            Some(stubbed) => Poll::Ready((self.unpack)(stubbed)),
+            // The test has supplied no result for this call.
+            None => Poll::Pending,
+        }
     }
 }
 

@@ -136,8 +136,10 @@ impl Reporter {
     }
 
     pub(super) fn report_progress(self: &Arc<Self>, text: String) {
-        let started = self.destination.as_ref().map(|destination| destination.started);
-        let now = started.map_or(Timestamp(0), |(at, instant)| at.plus(instant.elapsed()));
+        let now = match &self.destination {
+            Some(Destination { started: (store_time, local_time), .. }) => store_time.plus(local_time.elapsed()),
+            None => Timestamp(0),
+        };
         self.update(|state| state.report.progress = Some((text, now)));
     }
 
@@ -152,8 +154,12 @@ impl Reporter {
             return self.stop().await;
         }
         destination.store.encode(&mut checkpoint)?;
-        self.update(|state| (state.report.checkpoint, state.checkpoint_version) = (Some(checkpoint), state.version));
+        self.update(|state| {
+            state.report.checkpoint = Some(checkpoint);
+            state.checkpoint_version = state.version;
+        });
         loop {
+            // Register before checking the state, so that a notification in between is not missed.
             let saved = self.saved.notified();
             if !self.state.lock().is_saving() || self.is_ended() {
                 return Ok(());
@@ -189,21 +195,21 @@ impl Reporter {
     /// Waits until a report has to be stored, and returns it with its version. Returns `None` once the attempt has ended.
     pub(crate) async fn next_due(&self, last_write: Option<Instant>) -> Option<(Report, u64)> {
         loop {
-            let due = {
+            let wake_at = {
                 let state = self.state.lock();
                 if state.is_ended {
                     return None;
                 }
                 let interval = if state.is_saving() { CHECKPOINT_INTERVAL } else { PROGRESS_INTERVAL };
-                let due = last_write.map(|last_write| last_write + interval).filter(|due| *due > Instant::now());
                 let is_outdated = state.version > state.stored_version;
-                if is_outdated && due.is_none() {
-                    return Some((state.report.clone(), state.version));
+                match last_write.map(|last_write| last_write + interval) {
+                    _ if !is_outdated => None,
+                    Some(earliest_write) if earliest_write > Instant::now() => Some(earliest_write),
+                    _ => return Some((state.report.clone(), state.version)),
                 }
-                if is_outdated { due } else { None }
             };
-            match due {
-                Some(due) => drop(tokio::time::timeout_at(due, self.changed.notified()).await),
+            match wake_at {
+                Some(wake_at) => drop(tokio::time::timeout_at(wake_at, self.changed.notified()).await),
                 None => self.changed.notified().await,
             }
         }
@@ -213,7 +219,8 @@ impl Reporter {
     pub(crate) fn note_stored(&self, version: u64, written: Option<WrittenRegister>) {
         let mut state = self.state.lock();
         let was_saving = state.is_saving();
-        (state.stored_version, state.written) = (version, written);
+        state.stored_version = version;
+        state.written = written;
         if was_saving && !state.is_saving() {
             state.has_reported = true;
             self.saved.notify_waiters();

@@ -126,13 +126,13 @@ pub(crate) fn adapt_step<'a, S: Step, E: IntoFailure<S::Error, Form>, Form>(
     attempt: impl Future<Output = Result<S::Output, E>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
-        Ok(AttemptResult::from(match attempt.await {
-            Ok(output) => serialize_output(&output, Outcome::Done),
+        match attempt.await {
+            Ok(output) => Ok(AttemptResult::from(serialize_output(&output, Outcome::Done))),
             Err(error) => {
                 let error = error.into_failure(S::DOWNCAST);
-                return Ok(AttemptResult::from(step_failed(&error)).with_error(error));
+                Ok(AttemptResult::from(step_failed(&error)).with_error(error))
             }
-        }))
+        }
     }))
 }
 
@@ -140,7 +140,7 @@ pub(crate) fn adapt_check<'a, S: Step, E: ReturnedError<Form>, Form>(
     attempt: impl Future<Output = Result<CheckResult<S::Output>, E>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
-        Ok(AttemptResult::from(match attempt.await {
+        let outcome = match attempt.await {
             Ok(CheckResult::Applied(output)) => {
                 serialize_output(&output, |output| Outcome::Found(CheckResult::Applied(output)))
             }
@@ -151,7 +151,8 @@ pub(crate) fn adapt_check<'a, S: Step, E: ReturnedError<Form>, Form>(
                 let error = error.stored(S::DOWNCAST);
                 return Ok(AttemptResult::from(failed(&error, None)).with_error(error));
             }
-        }))
+        };
+        Ok(AttemptResult::from(outcome))
     }))
 }
 
@@ -159,13 +160,13 @@ pub(crate) fn adapt_undo<'a, S: Step, E: ReturnedError<Form>, Form>(
     attempt: impl Future<Output = Result<(), E>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
-        Ok(AttemptResult::from(match attempt.await {
-            Ok(()) => Outcome::Undone,
+        match attempt.await {
+            Ok(()) => Ok(AttemptResult::from(Outcome::Undone)),
             Err(error) => {
                 let error = error.stored(S::DOWNCAST);
-                return Ok(AttemptResult::from(failed(&error, None)).with_error(error));
+                Ok(AttemptResult::from(failed(&error, None)).with_error(error))
             }
-        }))
+        }
     }))
 }
 

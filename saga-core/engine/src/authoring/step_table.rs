@@ -212,10 +212,14 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
     }
 
     fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture {
-        let cx = StepCx::new(self.0.clone(), cx).for_lookup(phase == Phase::Check || self.contract().is_read_only());
+        let is_lookup = phase == Phase::Check || self.contract().is_read_only();
         // An undo declares no idempotency, and is retried under its key.
-        let cx = cx.with_idempotency(if phase == Phase::Undo { Idempotency::ByKey } else { S::CONTRACT.idempotency });
-        let cx = cx.with_checkpoints(S::EXTRAS.and_then(|extras| extras.checkpoint), phase == Phase::Forward);
+        let idempotency = if phase == Phase::Undo { Idempotency::ByKey } else { S::CONTRACT.idempotency };
+        let checkpoint_type = S::EXTRAS.and_then(|extras| extras.checkpoint);
+        let cx = StepCx::new(self.0.clone(), cx)
+            .for_lookup(is_lookup)
+            .with_idempotency(idempotency)
+            .with_checkpoints(checkpoint_type, phase == Phase::Forward);
         Box::pin(async move {
             let inputs = InputReader::new(cx.run(), &input.inputs, &input.evidence)?;
             let made = if phase == Phase::Undo { input.made.as_ref().map(Payload::read::<S::Output>) } else { None };
@@ -225,20 +229,16 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
                 Phase::Check => Operation::Check(&cx),
                 Phase::Undo => Operation::Undo(&cx, made.as_ref()),
             };
-            match Attempt::<S>::prepared(&inputs, act)? {
-                Some(attempt) => {
-                    let mut result = attempt.await?;
-                    // The outcome of a transactional step is that of its transaction.
-                    if !S::CONTRACT.is_transactional() {
-                        let view = cx.view();
-                        result.has_seen_write = view.possible_effects() > 0;
-                        result.basis = view.requests.basis_of::<S::Error>(result.basis);
-                        view.requests.correct(&mut result.outcome, &mut result.author, result.basis, phase, view.forms);
-                    }
-                    Ok(result)
-                }
-                None => Ok(missing(phase).into()),
+            let Some(attempt) = Attempt::<S>::prepared(&inputs, act)? else { return Ok(missing(phase).into()) };
+            let mut result = attempt.await?;
+            // The outcome of a transactional step is that of its transaction.
+            if !S::CONTRACT.is_transactional() {
+                let view = cx.view();
+                result.has_seen_write = view.possible_effects() > 0;
+                result.basis = view.requests.basis_of::<S::Error>(result.basis);
+                view.requests.correct(&mut result.outcome, &mut result.author, result.basis, phase, view.forms);
             }
+            Ok(result)
         })
     }
 }

@@ -35,19 +35,20 @@ pub(super) fn ask<'a, T: Send + 'a>(
     let mut kind = Some(kind);
     let mut asked = None;
     Box::pin(poll_fn(move |context| {
-        match (kind.take(), asked) {
-            (Some(kind), _) => asked = Some(saga.exchange.ask(kind, context.waker())),
-            (None, Some(call)) => {
-                if let Some(answer) = saga.exchange.take_answer(call, context.waker()) {
-                    match read(call, answer) {
-                        Ok(value) => return Poll::Ready(value),
-                        Err(fault) => saga.exchange.fail(fault),
-                    }
-                }
-            }
-            (None, None) => {}
+        // The first poll submits the request, and later polls look for its answer.
+        if let Some(kind) = kind.take() {
+            asked = Some(saga.exchange.ask(kind, context.waker()));
+            return Poll::Pending;
         }
-        Poll::Pending
+        let Some(call) = asked else { return Poll::Pending };
+        let Some(answer) = saga.exchange.take_answer(call, context.waker()) else { return Poll::Pending };
+        match read(call, answer) {
+            Ok(value) => Poll::Ready(value),
+            Err(fault) => {
+                saga.exchange.fail(fault);
+                Poll::Pending
+            }
+        }
     }))
 }
 
@@ -229,6 +230,7 @@ pub fn child<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, Result<S
 /// ```
 #[doc(alias("compensate", "rollback"))]
 pub fn undo<S: Step>(saga: &mut Saga, made: Done<S>) -> Wait<'_, Result<(), StepError<S::Error>>> {
+    // The inputs are written only to check that the evidence belongs to this run.
     let mut written = InputWriter::new(saga.exchange.run());
     written.consumes("made", &made);
     match written.finish() {

@@ -95,7 +95,8 @@ pub const fn inherited_extras(
         },
     };
     if limit.is_some() {
-        (extras.limit, extras.limit_key) = (limit, limit_key);
+        extras.limit = limit;
+        extras.limit_key = limit_key;
     }
     if breaker.is_some() {
         extras.breaker = breaker;
