@@ -3,6 +3,8 @@
 //! The call joins the breaker's queue, and waits for a *pass*: the permission to send one attempt, either as a probe or
 //! because the service has recovered. If none comes within the breaker's `max_wait`, it opens a review. That time
 //! counts from the call's first delay, the start of the outage or the end of a maintenance window, whichever is last.
+//!
+//! The review opens later for a run that had no chance to probe, and earlier if the wait holds up an undo that expires.
 
 use super::failures::is_repeatable;
 use crate::contract::{Breaker, Class, StepContract};
@@ -51,30 +53,41 @@ impl HeldAttempt<'_> {
         let delayed_since = at.run.delayed_since(call).unwrap_or(at.now).max(outage.since);
         // An operator has planned a maintenance window, so `max_wait` counts from its end.
         let counts_from = outage.window(delayed_since).unwrap_or(delayed_since);
-        let mut review_at = counts_from.plus(at.retries.max_wait(breaker));
+        let max_wait_ends = counts_from.plus(at.retries.max_wait(breaker));
 
         // A run was paused over the weekend, for example, and `max_wait` ran out meanwhile. It could not probe, so the
-        // service may have recovered long ago. It joins the queue again, and gets the time for one more probe. That does
-        // not apply if only the call's own backoff has kept it waiting for so long.
-        if !self.has_backoff_beyond(review_at) {
-            if joined > review_at {
-                review_at = joined.plus(breaker.probe_interval + breaker.max_probe_interval());
-            } else if at.now.since(review_at) > breaker.probe_interval {
-                return self.join_queue();
-            }
+        // service may have recovered long ago. It gets a second chance, unless its own backoff has kept it waiting.
+        let gets_second_chance = !self.has_backoff_beyond(max_wait_ends);
+        let has_joined_late = joined > max_wait_ends;
+        let has_missed_the_end = at.now.since(max_wait_ends) > breaker.probe_interval;
+        if gets_second_chance && has_missed_the_end && !has_joined_late {
+            return self.join_queue();
         }
+        let wait_ends = if gets_second_chance && has_joined_late {
+            // This is the second chance. It lasts long enough for one more probe.
+            joined.plus(breaker.probe_interval + breaker.max_probe_interval())
+        } else {
+            max_wait_ends
+        };
+        let review_at = self.before_undo_expiry(wait_ends, delayed_since);
 
-        // A refund waits here, for example, and the next undo of the unwind is possible for only another day. The
-        // review opens when a quarter of the time is left, so that a person can still act.
-        let holds_up_undos = self.phase == Phase::Undo || !at.run.goes_forward(call);
-        if holds_up_undos && let Some((expiry, _)) = at.next_undo_expiry() {
-            review_at = review_at.min(expiry.minus(expiry.since(delayed_since) / 4));
-        }
-
+        // The next change is in the future, so it only wakes the run earlier. It never ends the wait.
         if let Some(wait) = at.wait_until(Some(review_at.min(self.next_change()))) {
             return wait;
         }
         after_lost_request(at, call, || self.review(delayed_since))
+    }
+
+    /// Returns `wait_ends`, or an earlier time if the wait holds up an undo that expires.
+    ///
+    /// A refund waits here, for example, and the next undo of the unwind is possible for only another day. The review
+    /// opens when a quarter of the time is left, so that a person can still act.
+    fn before_undo_expiry(&self, wait_ends: Timestamp, delayed_since: Timestamp) -> Timestamp {
+        let holds_up_undos = self.phase == Phase::Undo || !self.at.run.goes_forward(self.call);
+        if holds_up_undos && let Some((expiry, _)) = self.at.next_undo_expiry() {
+            return wait_ends.min(expiry.minus(expiry.since(delayed_since) / 4));
+        }
+        wait_ends
     }
 
     fn has_backoff_beyond(&self, time: Timestamp) -> bool {
