@@ -95,15 +95,16 @@ fn lease(connection: &Connection, row_id: i64, granted: Claimed) -> Result<Claim
             due.map(|due| due.0)
         ])?;
     exactly_one(changed)?;
-    // The run is taken from a dead worker before its lease has ended, and the update above has overwritten that end. It
-    // can be later than the end of the worker's own lease, as for a run claimed after the last renewal. Keep it in the
-    // dead worker's row, where the next worker finds it if this one gives the run up.
+    // Worker A dies, and B takes its run over before A's lease on that run has ended. If B gives the run up, the next
+    // worker must still know that end, but the update above has overwritten it. So keep it in A's row. That row may
+    // have an earlier time, if A claimed the run after its last renewal.
+    let lost_lease_end = granted.due;
     if let Some(dead) = &granted.lost_by
-        && granted.due > granted.at
+        && lost_lease_end > granted.at
     {
         let mut extend =
             connection.prepare_cached("UPDATE saga_workers SET until = max(until, ?2) WHERE worker = ?1")?;
-        extend.execute(params![dead.0, granted.due.0])?;
+        extend.execute(params![dead.0, lost_lease_end.0])?;
     }
     Ok(granted)
 }

@@ -49,6 +49,8 @@ pub(super) fn summary(
 
 /// Renders one page of the runs, with links that filter them. Those with a note or a refusal come first.
 pub(super) async fn table(context: &RequestContext, batch: &BatchRow, outcomes: &[ItemOutcome]) -> PageResult<Markup> {
+    // All outcomes are in memory, so the page's number is enough. The shared paginator also puts a cursor named `after`
+    // into its links, which stays empty here.
     let mut query = Query::new(&context.query).allow(&["after"]);
     let state = query.value("state", "a state such as completed", ListedState::named);
     let page = query.value("page", "a number such as 2", |page| page.parse::<usize>().ok()?.checked_sub(1));

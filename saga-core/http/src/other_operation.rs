@@ -13,6 +13,10 @@
 //! | any other in an `idempotent(key)` step or an undo | [`is_other_keyed_write`] | it is not sent | a review |
 //!
 //! The first two rules choose keys, so open runs depend on their exact results.
+//!
+//! The rules compare a write with three records for its service: `earlier_write` is the first write of an earlier
+//! attempt, `first_write` is the first one of this attempt, and the log's `writes` are all of this attempt that hold a
+//! key.
 
 use crate::digest::{LazyDigest, service, service_digest, target};
 use crate::oauth::has_token_in_url;
@@ -106,6 +110,7 @@ fn is_other_keyless_write(attempt: &AttemptView<'_>, request: &http::Request<Byt
         return true;
     }
     let service = service_digest(request);
+    // If this attempt has not written yet, the call's key belongs to the write with which an earlier attempt began.
     let first_write = attempt.first_write(service).or_else(|| attempt.earlier_write(service));
     let Some(first) = first_write.and_then(|write| write.content) else { return false };
     if first.target != target(request) {

@@ -78,12 +78,19 @@ impl Pace {
             self.change(now);
         }
         match append.then {
-            LeaseAction::Release(Due::At(due)) => self.released.insert(append.run, due),
-            LeaseAction::Release(Due::After(delay)) => self.released.insert(append.run, now.plus(delay)),
-            // A poll can store the reason for its wait before it releases the run.
-            LeaseAction::Keep if self.is_poll(append) => None,
-            _ => self.released.remove(&append.run),
-        };
+            LeaseAction::Release(Due::At(due)) => {
+                self.released.insert(append.run, due);
+            }
+            LeaseAction::Release(Due::After(delay)) => {
+                self.released.insert(append.run, now.plus(delay));
+            }
+            // A poll can store the reason for its wait before it releases the run. The due time stays, so that the
+            // release counts as a poll too.
+            LeaseAction::Keep if self.is_poll(append) => {}
+            _ => {
+                self.released.remove(&append.run);
+            }
+        }
     }
 
     pub(crate) fn is_polling(&self, run: RunId) -> bool {

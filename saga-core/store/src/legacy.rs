@@ -50,8 +50,10 @@ fn append(mut filter: RunFilter, label: LabelFilter) -> RunFilter {
 /// If the store would decode the reference as something else, the result matches no run, so that it cannot widen a
 /// batch.
 pub(crate) fn encode(filter: RunFilter, mut labels: Vec<LabelFilter>) -> RunFilter {
+    // The decoder splits at the first separator, and takes an empty text before it for no reference at all.
     let is_ambiguous = |text: &str| text.contains(CONDITION) || (text.is_empty() && !labels.is_empty());
     if filter.reference.as_deref().is_some_and(is_ambiguous) {
+        // A condition without ranges matches no run.
         labels.push(LabelFilter { ranges: Vec::new() });
     }
     labels.into_iter().fold(filter, append)

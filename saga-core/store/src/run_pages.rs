@@ -35,7 +35,8 @@ pub async fn open_runs_of(
     let mut rows = Vec::new();
     loop {
         let page = pages.next(store).await?;
-        // Only a full page, or a page after one, can have a successor.
+        // Only an empty page marks the end for certain. But most sagas have less than a page of open runs, so a short
+        // first page is taken for the last, which saves a query.
         let is_last = page.is_empty() || rows.len() + page.len() < LONGEST_BATCH as usize;
         rows.extend(page);
         if is_last {

@@ -92,7 +92,10 @@ impl<E> StoredAs<true> for E {
     type Failure = PlainFailure;
 }
 
-/// The error inside a variant that has its own class. Method resolution tries the inherent method before [`Foreign`].
+/// The error inside a variant of a `#[derive(Failure)]` enum, such as `#[failure(transient)] Http(HttpFailure)`.
+///
+/// The derive calls `Wrapped(error).basis()` to learn whether the variant can rule out the step's effect: see
+/// [`Basis`]. Method resolution tries the inherent method before [`Foreign`].
 #[derive(Debug)]
 pub struct Wrapped<'a, E: ?Sized>(pub &'a E);
 

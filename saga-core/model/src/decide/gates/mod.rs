@@ -29,7 +29,8 @@ pub(super) enum Proposal {
 /// Takes a proposal through all gates, in order.
 pub(super) fn apply(at: &Situation<'_>, proposal: Proposal) -> Next {
     // 1. After a restore, a run first rules out what it may have done in the lost period. This gate is first because
-    //    it can start a check, which needs the later gates like any other attempt.
+    //    it can start a check, which needs the later gates like any other attempt. It guards only progress, so a cancel
+    //    or a pause is recorded without waiting for it.
     let next = match proposal {
         Proposal::Progress(next) => recovery::apply(at, next),
         Proposal::Response(next) => next,

@@ -96,6 +96,7 @@ fn after_check_found_nothing(at: &Situation<'_>, call: CallNumber, step: &StepSt
 /// The last attempt has returned an error, or timed out.
 fn after_failed_attempt(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     let failure = last_failure(step);
+    // This is `None` if the step has chosen the code itself, so a step's own `key_mismatch` is an ordinary failure.
     let code = at.run.failure_code(call, Phase::Forward);
     if has_unsent_writes(step, code) {
         return at.review(Some(call), Reason::UnknownOutcome, failure);

@@ -2,7 +2,8 @@
 //!
 //! - A step in doubt is sent again only if it is read-only or idempotent. [`may_resend`] has the exceptions.
 //! - A retry starts when its backoff has ended.
-//! - If a step in doubt has a check, that runs after every third attempt, before the next retry.
+//! - If a step in doubt has a check, that runs after every third attempt, before the next retry. An attempt that was
+//!   lost with its worker is repeated without a backoff or such a check.
 
 use crate::contract::{OnUnknown, QuietPeriod, StepContract};
 use crate::decide::attempts::key_expiry::has_key_expired;

@@ -52,13 +52,14 @@ impl ClaimRecord {
         Some(ClaimRecord { holder: *holder, until: self.until, next_holders: others.to_vec() })
     }
 
-    /// Returns the record after the claim was denied to `other`, a call of `run`.
-    fn denied_to(&self, run: &Run, other: &ClaimRecord) -> ClaimRecord {
+    /// Returns the record after the claim was denied to a call of `run`, which wanted to store `denied`.
+    fn denied_to(&self, run: &Run, denied: &ClaimRecord) -> ClaimRecord {
         let mut record = self.clone();
-        let was_already_sent = run.missing_claim(other.holder.call).is_none();
-        if was_already_sent && !self.next_holders.contains(&other.holder) {
-            record.next_holders.push(other.holder);
-            record.until = self.until.max(other.until);
+        // Only an unsent call is missing its claim. This one may have been sent before its step declared `once`.
+        let was_already_sent = run.missing_claim(denied.holder.call).is_none();
+        if was_already_sent && !self.next_holders.contains(&denied.holder) {
+            record.next_holders.push(denied.holder);
+            record.until = self.until.max(denied.until);
         }
         record
     }
@@ -126,12 +127,12 @@ pub fn contend(
     definition: &Definition,
     own: &ClaimRecord,
     record: &ClaimRecord,
-    other: HolderRun<'_>,
+    holder_run: HolderRun<'_>,
     now: Timestamp,
 ) -> Update {
     let call = own.holder.call;
     let holder = record.holder;
-    let is_stale = match other {
+    let is_stale = match holder_run {
         HolderRun::Loaded(other) => other.is_void(holder.call),
         HolderRun::Purged => record.until <= now,
         HolderRun::Unreadable { .. } => false,
@@ -140,7 +141,7 @@ pub fn contend(
         return take_over(run, own, record);
     }
 
-    let in_progress = match other {
+    let in_progress = match holder_run {
         HolderRun::Loaded(other) => is_in_progress(other, holder.call),
         HolderRun::Unreadable { has_ended } => !has_ended,
         HolderRun::Purged => false,
@@ -148,7 +149,7 @@ pub fn contend(
     // The call has not been sent. If it was, before its step declared `once`, it is too late to wait.
     if let Some(claim) = run.missing_claim(call) {
         // The holder's payment may still be declined, for example. A holder in review may take days, however.
-        let is_advancing = matches!(other, HolderRun::Loaded(other) if other.open_review().is_none());
+        let is_advancing = matches!(holder_run, HolderRun::Loaded(other) if other.open_review().is_none());
         let may_be_released_soon = (in_progress && is_advancing) || races_against(run, definition, holder);
         let waited = run.step(call).map_or(MAX_WAIT, |step| now.since(step.intended));
         if may_be_released_soon && waited < MAX_WAIT {
@@ -160,7 +161,7 @@ pub fn contend(
         }
     }
 
-    let can_unwind = matches!(other, HolderRun::Loaded(other) if other.ended().is_none() && !other.past_pivot());
+    let can_unwind = matches!(holder_run, HolderRun::Loaded(other) if other.ended().is_none() && !other.past_pivot());
     let denied = Entry::ClaimDenied { call, holder, in_progress, can_unwind };
     Update::Swap(Some(record.denied_to(run, own)), Some(Box::new(denied)))
 }
