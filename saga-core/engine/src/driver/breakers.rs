@@ -2,7 +2,7 @@
 
 use super::attempts::AttemptInfo;
 use super::{RunDriver, Stop};
-use crate::runtime::breakers::BreakerWaiter;
+use crate::runtime::breaker_waiters::BreakerWaiter;
 use crate::runtime::queue_place::QueuePlace;
 use crate::runtime::shared::Shared;
 use saga_model::decide::AuthoredOutcome;

@@ -2,6 +2,7 @@
 //! queues. `shared::Shared` bundles it.
 
 pub mod body;
+pub(crate) mod breaker_waiters;
 pub(crate) mod breakers;
 pub(crate) mod completion;
 pub(crate) mod concurrent;

@@ -5,7 +5,8 @@
 //! round, but only the one that stores the result sends the passes. If it dies in between, the next probe starts the
 //! breaker's recovery again.
 
-use crate::runtime::breakers::{BreakerWaiter, LocalBreaker};
+use crate::runtime::breaker_waiters::BreakerWaiter;
+use crate::runtime::breakers::LocalBreaker;
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::queue_place::{QueuePlace, still_waiting};
 use crate::runtime::run_waker::RunWaker;
