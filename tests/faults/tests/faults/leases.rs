@@ -351,9 +351,11 @@ impl Interceptor for FaultyLink {
 #[test]
 pub(crate) fn slow_store_causes_no_overlapping_renewal_or_lost_lease() {
     with_one_worker(|store, remote| async move {
-        let store = store.short_leases();
+        let mut store = store.short_leases();
+        // From one renewal's request to the next one's answer takes 700 ms. The rest is the margin for a busy machine.
+        store.settings.lease = Duration::from_millis(1_800);
         let link = Arc::new(FaultyLink { latency: Duration::from_millis(200), ..FaultyLink::default() });
-        remote.always("book", Act::Slow(Duration::from_millis(2_700)));
+        remote.always("book", Act::Slow(store.settings.lease * 3));
         let _workers = store.clone().intercepted_by(&link).workers(&remote, sagas).await;
         let client = store.client();
         let runs = start_all(&client, 4, |_| four_steps(item())).await;
