@@ -412,7 +412,7 @@ impl RunDriver {
                     return false;
                 }
                 Stop::Store(error) => {
-                    warn!(run = %self.id(), %error, "the store does not answer: the worker stops the run, and releases its lease or lets it expire");
+                    warn_of_outage!(shared.warnings, run = %self.id(), %error, "the store does not answer: the worker stops the run, and releases its lease or lets it expire");
                     return false;
                 }
             };

@@ -38,7 +38,7 @@ pub(super) async fn breaker_loop(shared: Arc<Shared>, local: Arc<LocalBreaker>) 
     let mut was_open = false;
     loop {
         let next = exchange(&shared, registers, &local).await.unwrap_or_else(|error| {
-            warn!(breaker, %error, "could not read or write a circuit breaker; the worker tries again");
+            warn_of_outage!(shared.warnings, breaker, %error, "could not read or write a circuit breaker; the worker tries again");
             Some(shared.clock.now().plus(ROUND))
         });
         let outage = local.outage();

@@ -43,7 +43,6 @@ async fn renew(shared: &Shared) -> Result<Vec<Lease>, StoreError> {
 /// Renews all leases periodically, until a stop is requested and no lease is left.
 pub(crate) async fn renew_loop(shared: Arc<Shared>) {
     let mut unheld_before = BTreeSet::new();
-    let mut warned_at = None::<Instant>;
     loop {
         let requested_at = Instant::now();
         shared.vitals.beat(TASK);
@@ -67,10 +66,7 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
             // The leases expire by themselves, which stops their drivers.
             Err(error) => {
                 shared.renews.store(false, Ordering::Release);
-                if warned_at.is_none_or(|at| at.elapsed() >= shared.settings.renew) {
-                    warned_at = Some(Instant::now());
-                    warn!(%error, "could not renew the leases; the worker claims no more runs until it can");
-                }
+                warn_of_outage!(shared.warnings, %error, "could not renew the leases; the worker claims no more runs until it can");
             }
         }
         if shared.is_stopping() && shared.leases.count() == 0 {
@@ -151,8 +147,8 @@ pub(crate) async fn read_paused(shared: &Shared) {
                 shared.due.notify_one();
             }
         }
-        Ok(Err(error)) => warn!(%error, "could not read which sagas are paused"),
-        Err(_) => warn!("could not read which sagas are paused: the store does not answer"),
+        Ok(Err(error)) => warn_of_outage!(shared.warnings, %error, "could not read which sagas are paused"),
+        Err(_) => warn_of_outage!(shared.warnings, "could not read which sagas are paused: the store does not answer"),
     }
 }
 
@@ -169,7 +165,7 @@ async fn release_unheld(shared: Arc<Shared>, id: RunId, fence: u64) {
     let run = match codec::load(&*shared.store, &shared.encoding, id).await {
         Ok(run) => run,
         Err(LoadError::Store(error)) => {
-            return warn!(run = %id, %error, "could not release a lease; the worker tries again");
+            return warn_of_outage!(shared.warnings, run = %id, %error, "could not release a lease; the worker tries again");
         }
         Err(broken) => return shared.quarantine(id, Some(fence), Reason::JournalBroken, broken.to_string()).await,
     };
@@ -190,6 +186,8 @@ async fn release_unheld(shared: Arc<Shared>, id: RunId, fence: u64) {
         Ok(Err(refused)) => {
             debug!(run = %id, %refused, "did not release a lease: another worker has the run")
         }
-        Err(error) => warn!(run = %id, %error, "could not release a lease; the worker tries again"),
+        Err(error) => {
+            warn_of_outage!(shared.warnings, run = %id, %error, "could not release a lease; the worker tries again")
+        }
     }
 }

@@ -95,7 +95,7 @@ impl<'a> Head<'a> {
                 refreshed = Instant::now();
             }
             if let Err(error) = self.advance().await {
-                warn!(limit = queue.id.limit, %error, "could not wake the runs that wait at a limit; the worker tries again");
+                warn_of_outage!(shared.warnings, limit = queue.id.limit, %error, "could not wake the runs that wait at a limit; the worker tries again");
                 self.is_outdated = true;
                 tokio::time::sleep(RETRY).await;
             }
