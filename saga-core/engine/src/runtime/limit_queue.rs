@@ -43,6 +43,9 @@ const LONGEST_PERIOD_WITH_SPARES: Duration = Duration::from_secs(10);
 /// The most attempts that wait in a worker's memory at one limit. Further runs wait in the store.
 pub(crate) const MAX_QUEUE_LEN: usize = 1_000;
 
+/// This many attempts may wait in a worker's memory even at a small and slow limit.
+const MIN_REACH: usize = 8;
+
 /// How long a ticket is reserved for a run that was woken and has not been claimed yet.
 pub(crate) const RESERVED: Duration = Duration::from_secs(1);
 
@@ -314,6 +317,11 @@ impl Queue {
         if self.limit().rate.is_some_and(|(_, period)| period > RECENT) { 0 } else { state.admitted.len() }
     }
 
+    /// Returns the number of waiting attempts that may get a permit soon.
+    pub(crate) fn reach(&self) -> usize {
+        self.burst().max(self.pace()).clamp(MIN_REACH, MAX_QUEUE_LEN)
+    }
+
     /// Queues an attempt. `since` is the time at which it started to wait.
     pub(crate) fn join(self: &Arc<Queue>, rank: Rank, since: Timestamp, run: Option<Arc<HeldLease>>) -> Ticket {
         let mut state = self.state.lock();
@@ -487,19 +495,32 @@ pub(crate) type RunTickets = BTreeMap<LimitedCall, Ticket>;
 
 /// The tickets of the runs that this worker has woken, and that have not been claimed yet.
 #[derive(Default)]
-pub(crate) struct ReservedTickets(Mutex<BTreeMap<Reservation, Ticket>>);
+pub(crate) struct ReservedTickets(Mutex<BTreeMap<Reservation, ReservedTicket>>);
+
+struct ReservedTicket {
+    ticket: Ticket,
+    /// Whether this worker has the run's saga. Workers with different sagas can share a limit.
+    is_executable: bool,
+}
 
 /// A run, a queue, and whether the ticket is for an undo.
 pub(crate) type Reservation = (RunId, QueueId, bool);
 
 impl ReservedTickets {
-    pub(crate) fn reserve(&self, reservation: Reservation, ticket: Ticket) {
-        self.0.lock().insert(reservation, ticket);
+    pub(crate) fn reserve(&self, reservation: Reservation, ticket: Ticket, is_executable: bool) {
+        self.0.lock().insert(reservation, ReservedTicket { ticket, is_executable });
+    }
+
+    /// Returns whether a ticket is reserved for this run, and this worker can execute it.
+    pub(crate) fn awaits(&self, run: RunId) -> bool {
+        self.0.lock().iter().any(|((owner, ..), reserved)| *owner == run && reserved.is_executable)
     }
 
     /// Returns the ticket of a run that this worker has claimed.
     pub(crate) fn take(&self, reservation: Reservation, lease: &Arc<HeldLease>) -> Option<Ticket> {
-        self.0.lock().remove(&reservation).inspect(|ticket| ticket.set_lease(lease))
+        let ticket = self.0.lock().remove(&reservation)?.ticket;
+        ticket.set_lease(lease);
+        Some(ticket)
     }
 
     pub(crate) fn has(&self, reservation: Reservation) -> bool {

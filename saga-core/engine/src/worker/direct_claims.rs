@@ -19,11 +19,17 @@ impl Claimant for Worker {
         if shared.is_stopping() || !shared.can_renew() {
             return None;
         }
-        let mut runs = self.recipients_in_memory(write);
-        if runs.is_empty() {
-            return None;
-        }
-        let inherited = usize::from(self.inherits_slot(write));
+        let (mut runs, inherits_slot) = match write {
+            Write::Post(post) if shared.limits.must_pass_backlog(post.run) => (vec![post.run], true),
+            _ => {
+                let runs = self.recipients_in_memory(write);
+                if runs.is_empty() {
+                    return None;
+                }
+                (runs, self.inherits_slot(write))
+            }
+        };
+        let inherited = usize::from(inherits_slot);
         let slots: Vec<_> = std::iter::from_fn(|| shared.slots.try_unassigned()).take(runs.len() - inherited).collect();
         let capacity = slots.len() + inherited;
         // Without a slot, no run can be claimed. Runs that this worker already holds can still get their messages.

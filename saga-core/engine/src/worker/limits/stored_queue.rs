@@ -124,7 +124,7 @@ impl<'a> Head<'a> {
 
     /// Returns how many runs of each rank need a proxy, so that no free capacity has to wait for a read of the queue.
     fn window(&self) -> usize {
-        (2 * self.queue.burst().max(self.queue.pace()).max(1)).min(MAX_QUEUE_LEN)
+        (2 * self.queue.reach()).min(MAX_QUEUE_LEN)
     }
 
     async fn advance(&mut self) -> Result<(), StoreError> {
@@ -189,18 +189,21 @@ impl<'a> Head<'a> {
         let mut ready = BTreeMap::from_iter(self.proxies.extract_if(.., is_ready));
         let waiters = ready.values().map(|proxy| proxy.waiter.clone()).collect();
         let waiting = still_waiting(&*self.shared.store, self.registers, waiters).await?;
-        let waiters = Vec::from_iter(waiting.into_iter().map(|(waiter, _)| waiter));
         // Reserve first, because this worker may take the run right after the wakeup.
-        for waiter in &waiters {
+        for (waiter, row) in &waiting {
             if let Some(proxy) = ready.remove(&waiter.name()) {
-                self.shared.limits.reserved.reserve(reservation(waiter), proxy.ticket);
-                self.reserved.push((waiter.clone(), Instant::now() + RESERVED));
+                let is_executable = self.shared.registry.get(&row.definition).is_some();
+                self.shared.limits.reserved.reserve(reservation(waiter), proxy.ticket, is_executable);
             }
         }
         // The remaining proxies belong to runs that no longer wait. Dropping them frees their tickets.
         drop(ready);
-        let were_first = wake_all(self.shared, self.registers, &waiters).await?;
-        for (waiter, was_first) in waiters.iter().zip(were_first) {
+        let waiters = Vec::from_iter(waiting.into_iter().map(|(waiter, _)| waiter));
+        let were_first = wake_all(self.shared, self.registers, &waiters).await;
+        // The time starts only now, or a slow store would use it up before any worker can take the run.
+        let until = Instant::now() + RESERVED;
+        self.reserved.extend(waiters.iter().map(|waiter| (waiter.clone(), until)));
+        for (waiter, was_first) in waiters.iter().zip(were_first?) {
             if !was_first {
                 // Another worker has woken the run, and reserves a permit for it.
                 self.shared.limits.reserved.discard(reservation(waiter));
