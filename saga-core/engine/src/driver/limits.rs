@@ -8,7 +8,8 @@
 use super::{RunDriver, Stop};
 use crate::authoring::limit_key;
 use crate::authoring::step_table::AttemptFuture;
-use crate::runtime::limit_queue::{Queue, QueueId, RESERVED, Rank, RunTickets, Ticket};
+use crate::runtime::limit_order::Rank;
+use crate::runtime::limit_queue::{Queue, QueueId, RESERVED, RunTickets, Ticket};
 use crate::runtime::limit_waiters::Waiter;
 use crate::runtime::queue_place::QueuePlace;
 use crate::runtime::shared::Shared;
@@ -117,7 +118,7 @@ impl RunDriver {
             (self.run.priority().unwrap_or_default(), self.run.updated)
         };
         let rank = if attempt.is_undo { Rank::Undo } else { Rank::Forward(priority) };
-        queue.join(rank, since, Some(self.lease.clone()))
+        queue.join(rank, &self.run.tenant, since, Some(self.lease.clone()))
     }
 
     /// Returns the queue of the attempt's limit or, if that limit has keys, the queue of the call's limit key.
@@ -284,6 +285,7 @@ impl RunDriver {
             let waiter = Waiter {
                 queue: queue.id.clone(),
                 rank: ticket.rank(),
+                tenant: self.run.tenant.clone(),
                 since: ticket.since(),
                 run: self.id(),
                 fence: self.lease.fence,

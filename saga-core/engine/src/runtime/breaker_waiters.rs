@@ -1,6 +1,7 @@
 //! The place of a run in the stored queue of a circuit breaker.
 
-use super::queue_place::QueuePlace;
+use super::queue_place::{QueuePlace, Section, StoredLane};
+use saga_model::decide::directive::Directive;
 use saga_model::outage::{Demand, Lane, Outage};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
@@ -24,40 +25,50 @@ pub(crate) struct BreakerWaiter {
 }
 
 impl BreakerWaiter {
-    pub(crate) fn prefix(breaker: &str, lane: Lane) -> String {
+    fn prefix(breaker: &str, lane: Lane) -> String {
         format!("{}{} ", queue_prefix(breaker), lane as u8)
     }
 
-    /// Returns the position in each lane at which the next round starts.
+    /// Returns the lanes of a breaker, each from the tenant at which the next round starts.
     ///
     /// Tenants may have separate accounts, of which only one fails. Probes therefore rotate among them, and earned
     /// passes go first to the tenant that got an answer.
-    pub(crate) fn cursor(outage: &Outage) -> String {
-        let mut cursor = section(&outage.probed);
-        if outage.is_probing() {
-            // Skip the tenant that was probed last: `:` sorts after the digits of a time, and before the next section.
-            cursor.push(':');
+    pub(crate) fn lanes(breaker: &str, outage: Option<&Outage>) -> Vec<StoredLane> {
+        let cursor = match outage {
+            Some(outage) if outage.is_probing() => Section::of(&outage.probed).end(),
+            Some(outage) => Section::of(&outage.probed).to_string(),
+            None => String::new(),
+        };
+        let mut lanes = Vec::new();
+        for prefix in Lane::ALL.map(|lane| BreakerWaiter::prefix(breaker, lane)) {
+            lanes.push(StoredLane { without_tenant: prefix.clone(), with_tenant: prefix, cursor: cursor.clone() });
         }
-        cursor
+        lanes
     }
-}
 
-/// Returns the text that keeps a tenant's places together in a lane.
-fn section(tenant: &str) -> String {
-    match tenant {
-        "" => String::new(),
-        _ => format!("t{:.16} ", Payload::from_bytes(tenant.as_bytes().to_vec()).digest()),
+    /// Returns the message that lets this many of the run's calls through.
+    pub(crate) fn passes(&self, calls: u32, issued: Timestamp) -> Directive {
+        Directive::PassBreaker { breaker: self.breaker.clone(), passes: Demand { calls, ..self.demand }, issued }
     }
 }
 
 impl QueuePlace for BreakerWaiter {
-    const FAMILY: &'static Family = &BREAKER_QUEUE;
+    fn family(&self) -> &'static Family {
+        &BREAKER_QUEUE
+    }
 
     fn name(&self) -> String {
         let BreakerWaiter { breaker, demand, tenant, since, run, fence, inbox_seen } = self;
         let prefix = BreakerWaiter::prefix(breaker, demand.lane);
-        let section = section(tenant);
-        format!("{prefix}{section}{:020} {run} {fence} {inbox_seen}", since.0)
+        format!("{prefix}{}{:020} {run} {fence} {inbox_seen}", Section::of(tenant), since.0)
+    }
+
+    fn wakeup_id(&self) -> String {
+        format!("typed_sagas::breaker {}", Payload::from_bytes(self.name().into_bytes()).digest())
+    }
+
+    fn dismissal(&self, now: Timestamp) -> Directive {
+        self.passes(0, now)
     }
 
     fn lease(&self) -> (RunId, u64) {
