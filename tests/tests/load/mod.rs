@@ -6,5 +6,7 @@ pub mod journal_limit;
 pub mod key_queues;
 pub mod keyed_limits;
 pub mod limit_queues;
+pub mod limit_tenants;
 pub mod priorities;
 pub mod service;
+pub mod slow_store;

@@ -38,6 +38,11 @@ pub trait Interceptor: Send + Sync + 'static {
         false
     }
 
+    /// Runs before each read of registers, which [`Interceptor::request`] does not see.
+    fn register_read(&self) -> StoreFuture<'_, ()> {
+        Box::pin(std::future::ready(Ok(())))
+    }
+
     /// Performs a compare-and-swap on a register.
     fn swap<'a>(
         &'a self,
@@ -183,7 +188,11 @@ impl<O: Send + Sync + 'static> OperationStore for InterceptedStore<O> {
 impl<O: Send + Sync + 'static> RegisterStore for InterceptedStore<O> {
     fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
         let Some(registers) = self.store.registers() else { return Box::pin(async { unavailable() }) };
-        registers.registers_from(from, limit)
+        let from = from.to_owned();
+        Box::pin(async move {
+            self.interceptor.register_read().await?;
+            registers.registers_from(&from, limit).await
+        })
     }
 
     fn swap_register(&self, name: &str, expected: Option<String>, value: Option<String>) -> StoreFuture<'_, bool> {
