@@ -2,6 +2,7 @@
 
 use crate::fixtures::virtual_store;
 use crate::harness::{Go, outcome};
+use saga_core::simulate::{World, explore};
 use saga_core::store::MemoryStore;
 use saga_core::time::{millis, seconds};
 use saga_core::{
@@ -203,4 +204,26 @@ async fn a_lost_race_or_a_cancel_sends_none_of_the_queued_requests() {
     let _ = run.cancel("anna", "a test").await.unwrap();
     assert!(matches!(outcome!(run), RunOutcome::Cancelled(_)));
     assert_eq!(service.with(|counts| (counts.sent, counts.booked.len())), (BOUND, 0));
+}
+
+#[step(compensable(undo = free_seat), idempotent(key))]
+pub async fn take_seat(cx: &StepCx<World>, _seat: usize) -> Result<(), PlainFailure> {
+    cx.env().apply(cx.key());
+    Ok(())
+}
+
+pub async fn free_seat(cx: &UndoCx<World>, _seat: usize, _: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
+    cx.env().revert(cx.effect_key());
+    Ok(())
+}
+
+#[saga(version = 1, owner = "travel")]
+pub async fn seats(cx: &mut Saga) -> Result<(), PlainFailure> {
+    all!(cx, seat in 0..BOUND + 10 => { take_seat(cx, seat).await?; Ok(()) }).await?;
+    Ok(())
+}
+
+#[test]
+fn a_fan_out_above_the_bound_keeps_the_invariants() {
+    explore(seats).environment(World::clone).defaults(Defaults::V1).walks(6, 1).only_walks().prove();
 }
