@@ -19,13 +19,14 @@ impl Run {
         }
     }
 
-    /// Records the time of each call and each result that the entry has added, and that of an unwind or a hold.
+    /// Records the time of each call and result that the entry has added, and that of an unwind, a review or a hold.
     pub(super) fn index_times(&mut self, entry: &Entry, at: Timestamp) {
         let written = Written { sequence: self.next_sequence(), time: at };
         self.index.call_times.resize(self.calls.len(), written);
         self.index.result_times.resize(self.index.settled.len(), written);
         match entry {
             Entry::UnwindStarted { .. } => self.index.unwind_time = Some(written),
+            Entry::ReviewOpened { .. } => self.optional_mut().review_opened = Some(at),
             Entry::Held { .. } => self.index.hold_time = Some(written),
             _ => {}
         }

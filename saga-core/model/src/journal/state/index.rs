@@ -163,6 +163,11 @@ impl Run {
         !self.index.pivots.is_empty()
     }
 
+    /// Returns whether an irreversible effect is confirmed. Until then, the pivot may fail, and the run then unwinds.
+    pub(crate) fn has_confirmed_pivot(&self) -> bool {
+        self.index.pivots.iter().filter_map(|call| self.step(call)).any(|step| step.output().is_some())
+    }
+
     /// Like [`Run::past_pivot`], but ignores the pivots whose evidence was consumed. Releases up to 0.1.2 did that, so
     /// the fold must accept their unwinds and rewinds.
     pub(in crate::journal) fn has_unconsumed_pivot(&self) -> bool {

@@ -36,6 +36,8 @@ pub(crate) struct OptionalState {
     /// The search for a worker that can read the run, while one is under way.
     pub(crate) handover: Option<Handover>,
     pub(crate) recovery: RecoveryState,
+    /// The time at which the latest blocking review was opened.
+    pub(crate) review_opened: Option<Timestamp>,
 
     // The journal itself.
     pub(crate) limit: LimitState,
@@ -71,6 +73,11 @@ impl Run {
     /// Returns the search for a worker that can read the run, if one is under way.
     pub(crate) fn handover(&self) -> Option<&Handover> {
         self.optional().handover.as_ref()
+    }
+
+    /// Returns the time at which the latest blocking review was opened.
+    pub(crate) fn review_opened(&self) -> Option<Timestamp> {
+        self.optional().review_opened
     }
 
     /// Returns the large payloads of the journal so far.
