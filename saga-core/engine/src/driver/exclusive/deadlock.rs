@@ -1,8 +1,8 @@
 //! Searches for a cycle of waits for keys.
 //!
-//! For example, a transfer holds the account A, and its child needs B. An opposite transfer holds B, and its child needs
-//! A. The search goes from a waiting run to the holder of its key, and from there to the descendants that keep the
-//! holder from ending. It only informs a review, so it may miss a cycle: it skips the runs that this worker cannot
+//! For example, a transfer holds the account A, and its child needs B. An opposite transfer holds B, and its child
+//! needs A. The search goes from a waiting run to the holder of its key, and from there to the descendants that keep
+//! the holder from ending. It only informs a review, so it may miss a cycle: it skips the runs that this worker cannot
 //! read, and has a budget.
 
 use super::holders::{Hold, Member};

@@ -56,7 +56,7 @@ fn starts_work(role: Role<'_>) -> bool {
 
 /// Returns the time from which a wait for the key needs a review.
 pub fn key_review_time(run: &Run, stall: &KeyStall) -> Timestamp {
-    // A wait counts from the run's last entry, so a `retry` starts it anew. One that is in review has lasted long enough.
+    // A wait counts from the run's last entry, so a `retry` starts it anew. One in review has lasted long enough.
     let waits_since = if run.open_review().is_some() { run.started } else { run.updated };
     // A deploy adds `exclusive` while an order is half done, and a subscription has its key. Waiting cannot help.
     if stall.is_endless && !run.calls.is_empty() {

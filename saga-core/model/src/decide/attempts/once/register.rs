@@ -204,8 +204,8 @@ fn held_since(record: &ClaimRecord, other: &Run) -> Timestamp {
     record.until.minus(claim.remembered).min(other.updated)
 }
 
-/// Returns whether the runs are the same, siblings, or parent and child. One of them pays an invoice twice, for example.
-/// The holder then waits for the second call, so it is pointless to wait for the holder's end.
+/// Returns whether the runs are the same, siblings, or parent and child. Two children pay one invoice, for example.
+/// The first cannot end before the second has, so it is pointless to wait for its end.
 fn are_close_relatives(run: &Run, other: &Run) -> bool {
     let with_parent = |run: &Run| [run.id, run.parent.map_or(run.id, |parent| parent.run)];
     with_parent(run).iter().any(|id| with_parent(other).contains(id))
