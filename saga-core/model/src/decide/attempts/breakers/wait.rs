@@ -17,9 +17,13 @@ use crate::journal::{BreakerHold, Entry, Phase, Reason, StepState};
 use crate::outage::{Lane, Outage, Trigger};
 use crate::run::{CallNumber, Timestamp};
 
-/// Returns the decision for an attempt that is due, unless its breaker is closed or has given it a pass.
+/// Returns the decision for an attempt that is due, unless its breaker lets it through.
 pub(crate) fn hold_back(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -> Option<Next> {
     let OpenBreaker { breaker, outage, .. } = at.permits.open_breaker(&step.step)?;
+    let is_new = at.run.held_up_since(call).is_none();
+    if is_new && !outage.held.include(&at.run.tenant) {
+        return None;
+    }
     let contract = at.definition.step(&step.step)?;
     let attempt = HeldAttempt { at, call, phase, step, contract, breaker: *breaker, outage };
 
