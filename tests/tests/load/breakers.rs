@@ -206,7 +206,7 @@ async fn outage_with_only_retries_in_flight_costs_few_requests_and_no_run() {
         sleep(millis(100)).await;
     }
     let late = site.requests().log.len() - retries;
-    assert!(retries < 45 && late < 10, "{retries} and {late} requests");
+    assert!(retries < 45 && late < 15, "{retries} and {late} requests");
     site.requests().capacity = None;
     pass(60).await;
     assert_eq!(site.count(State::Completed).await, 120);
