@@ -6,7 +6,7 @@ use crate::harness::{Failed, Go, Harness, assert_done, let_workers_run, outcome,
 use saga_core::journal::{Action, Decision};
 use saga_core::store::Store;
 use saga_core::time::{minutes, seconds};
-use saga_core::{Engine, PlainFailure, RunOutcome, Saga, StepCx, saga, signal, step};
+use saga_core::{Engine, OutcomeOrReview, PlainFailure, RunOutcome, Saga, StepCx, saga, signal, step};
 
 #[saga(version = 1, owner = "shop")]
 pub async fn checkout(cx: &mut Saga, invoice: u32) -> Result<u64, Failed> {
@@ -95,4 +95,15 @@ async fn a_call_stops_waiting_when_the_effect_of_the_holder_is_final() {
     assert!(offers(&harness.violation(second, "once_conflict").await).contains(&Action::MarkUndone));
     assert_eq!(harness.store.run(second).await.unwrap().unwrap().due, None);
     assert_eq!(harness.remote.sent(), ["charge", "ship"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_caller_learns_of_a_review_that_may_close_by_itself() {
+    let harness = Harness::new();
+    harness.remote.script("charge", &[Act::LoseRequest]);
+    let engine = shop(&harness).await;
+    harness.review(engine.start(checkout(1)).await.unwrap().id()).await;
+    let second = engine.start(checkout(1)).await.unwrap();
+    let answer = tokio::time::timeout(seconds(30), second.outcome_or_review()).await.unwrap().unwrap();
+    assert!(matches!(answer, OutcomeOrReview::Review(_)), "{answer:?}");
 }
