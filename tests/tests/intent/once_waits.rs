@@ -107,3 +107,25 @@ async fn a_caller_learns_of_a_review_that_may_close_by_itself() {
     let answer = tokio::time::timeout(seconds(30), second.outcome_or_review()).await.unwrap().unwrap();
     assert!(matches!(answer, OutcomeOrReview::Review(_)), "{answer:?}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_review_stays_open_once_it_is_escalated_or_its_run_is_paused() {
+    for is_escalated in [true, false] {
+        let harness = Harness::new();
+        harness.remote.script("charge", &[Act::LoseRequest]);
+        let engine = shop(&harness).await;
+        let doubt = harness.review(engine.start(checkout(1)).await.unwrap().id()).await;
+        let second = engine.start(checkout(1)).await.unwrap().id();
+        let review = harness.violation(second, "once_conflict").await.review;
+        if is_escalated {
+            let decision = Decision::Escalate { owner: "finance".to_owned() };
+            assert_done(harness.anna().decide(second, review, decision, "pay by hand", None).await.unwrap());
+        } else {
+            assert_done(harness.anna().pause_run(second, "pay by hand").await.unwrap());
+        }
+        harness.settle(&doubt, Decision::MarkNotApplied).await;
+        tokio::time::sleep(minutes(10)).await;
+        assert_eq!(harness.remote.count("charge"), 1);
+        assert!(harness.all_reviews().await.iter().any(|row| row.run == second && row.settled.is_none()));
+    }
+}

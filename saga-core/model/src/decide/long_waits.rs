@@ -37,6 +37,12 @@ pub enum Awaited {
 /// Returns what the run waits for, if its open review is about a wait that can end without a person.
 pub fn under_review(run: &Run) -> Option<Awaited> {
     let review = run.open_review()?;
+    // An operator pauses the run, or passes its review to finance, and the invoice is then paid by hand. Only the store
+    // knows the other signs of a person: an assignee or a proposal.
+    let is_taken = run.paused().is_some() || run.is_escalated(review.number);
+    if is_taken {
+        return None;
+    }
     let Some(call) = review.call else {
         let is_about_key = Code::of(&review.last) == Some(Code::KeyHeld);
         return if is_about_key { Some(Awaited::Key) } else { None };
