@@ -123,7 +123,7 @@ codes! {
         decide: "`retry` sends it only if the holder has no effect. Mark a duplicate as not applied, if that is offered";
     KeyHeld = "key_held", reserved, "has waited too long for its `exclusive` key",
         look_up: "the holder, which the message names",
-        decide: "let the holder end, and the run continues by itself. In a deadlock, `compensate` one waiting run";
+        decide: "let the holder end. The run then continues, but needs `retry` if the review is taken. In a deadlock, `compensate` one waiting run";
     JournalLimit = "journal_limit", reserved, "has reached the limit of its journal",
         look_up: "whether the body is in an endless loop",
         decide: "if not, `retry`, which raises the limit";
