@@ -1,7 +1,7 @@
 //! Waits for something that another run holds: an `exclusive` key or a `once` claim. They all follow two rules:
 //!
 //! 1. **A wait that stands still opens a review.** It stands still once one holder has kept the run waiting for
-//!    [`MAX_WAIT`]. A queue that moves opens none, however long it is.
+//!    an hour. A queue that moves opens none, however long it is.
 //! 2. **The run goes on looking while that review is open.** When the cause has gone, it answers the review with
 //!    `retry`, unless a person has taken it.
 //!
