@@ -2,5 +2,4 @@
 
 pub mod exclusion;
 pub mod families;
-pub mod long_waits;
 pub mod ordering;
