@@ -21,6 +21,7 @@ mod mounting;
 #[cfg(feature = "oidc")]
 mod oidc_vendors;
 mod orders;
+mod overview;
 mod pause_and_rewind;
 mod people_file;
 mod positions;

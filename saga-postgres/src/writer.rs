@@ -299,7 +299,7 @@ impl WriteConnection {
                 }
                 (None, _) => {
                     let error = self.explain(fault).await;
-                    tracing::warn!(%error, "a commit of the PostgreSQL store failed");
+                    tracing::debug!(%error, "a commit of the PostgreSQL store failed");
                     return (results, Some(error));
                 }
             }

@@ -27,6 +27,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
     let workers = store.workers().await?.len();
     let quarantined = operator.quarantined(Page::first(1)).await?;
     let recent = throughput::read(&context, &retrying, now).await?;
+    let (started, started_caption) = recent.figure();
     let breakers = operator.breakers().await?;
     let figure = |path: &str, number: String, label: &str, is_bad: bool, description: &str| {
         html! { a.figure.bad[is_bad] href=(context.url(path)) { b { (number) } " " span { (label) } " " small { (description) } } }
@@ -44,7 +45,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
             div.figures {
                 (figure("/reviews", open_reviews, "open reviews", causes.iter().any(|cause| cause.review.is_some()), "waiting for a person"))
                 (figure("/runs?state=retrying", retrying.len().to_string(), "retrying", causes.iter().any(|cause| cause.is_lasting(now)), "runs with a failing step"))
-                (figure("/runs?state=all&within=1h", recent.started().to_string(), "started", false, &format!("in the last hour, {} completed", recent.completed())))
+                (figure("/runs?state=all&within=1h", started, "started", false, &started_caption))
                 (figure("/health", workers.to_string(), if workers == 1 { "worker" } else { "workers" }, workers == 0, "alive and claiming runs"))
             }
             @for breaker in breakers.iter().filter(|breaker| breaker.since.is_some()) { (breakers::status(&context, breaker)) }

@@ -6,6 +6,9 @@
 //!
 //! Passes are issued in *rounds*. A *probe* is the one attempt that a round admits while no answer has earned a pass. A
 //! *fragile* call is one that is not simply repeated after an unknown outcome, so it makes a costly probe.
+//!
+//! A *new* call has neither failed nor waited. It needs a pass only while new calls fail: see [`NewCalls`]. A
+//! *trial* is a new call that probes ahead of the queue.
 
 use crate::contract::Breaker;
 use crate::run::Timestamp;
@@ -18,6 +21,9 @@ pub const ROUND: Duration = Duration::from_secs(1);
 /// A service that has earned this many passes in one round has recovered, however many calls still wait.
 pub const MAX_PASSES: u32 = 1_000;
 
+/// After this many trials without an answer, the service is taken to be down, and only the queue probes it.
+const MAX_TRIALS: usize = 3;
+
 /// The failure that has opened a breaker. It has no message, because runs of other tenants show it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trigger {
@@ -27,6 +33,46 @@ pub struct Trigger {
     pub owner: String,
     /// The time of the failure.
     pub at: Timestamp,
+}
+
+/// The new calls that fail, and that the breaker therefore holds back.
+///
+/// Ten orders fail for a reason of their own, or one tenant's key has expired. Their retries look like an outage, but
+/// say nothing about the next order of another tenant.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum NewCalls {
+    /// None: only calls that had already failed or waited are failing.
+    #[default]
+    None,
+    /// Those of one tenant, whose name is empty for runs without one.
+    Of(String),
+    /// Those of all tenants.
+    All,
+}
+
+impl NewCalls {
+    /// Adds other calls. The calls of two tenants stand for all.
+    pub fn add(&mut self, other: &NewCalls) {
+        if *self == NewCalls::None {
+            self.clone_from(other);
+        } else if *other != NewCalls::None && other != self {
+            *self = NewCalls::All;
+        }
+    }
+
+    /// Returns whether the new calls of this tenant are among them.
+    pub fn include(&self, tenant: &str) -> bool {
+        match self {
+            NewCalls::None => false,
+            NewCalls::Of(failing) => failing == tenant,
+            NewCalls::All => true,
+        }
+    }
+
+    fn all() -> NewCalls {
+        NewCalls::All
+    }
 }
 
 /// A period in which a breaker is open or recovering. The serde names are stored.
@@ -40,6 +86,12 @@ pub struct Outage {
     pub maintenance_until: Option<Timestamp>,
     /// Whether the service has answered since the breaker last opened.
     pub is_recovering: bool,
+    /// The new calls that need a pass. Workers up to release 0.1.3 hold back all, and do not store this.
+    #[serde(default = "NewCalls::all")]
+    pub held: NewCalls,
+    /// The times of the trials since the breaker began to hold back new calls.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    trials: Vec<Timestamp>,
     /// The time at which the breaker last opened. Earlier passes and attempts are outdated.
     opened: Timestamp,
     /// The number of passes that answers have earned.
@@ -92,6 +144,8 @@ impl Outage {
             trigger: None,
             maintenance_until: None,
             is_recovering: false,
+            held: NewCalls::None,
+            trials: Vec::new(),
             opened: at,
             earned: 0,
             issued: at,
@@ -100,17 +154,20 @@ impl Outage {
         }
     }
 
-    /// Opens a breaker after a series of failures.
-    pub fn trip(state: &mut Option<Outage>, trigger: Trigger) {
+    /// Opens a breaker after a series of failures, of which `failing` were those of new calls.
+    pub fn trip(state: &mut Option<Outage>, trigger: Trigger, failing: &NewCalls) {
         let outage = state.get_or_insert_with(|| Outage::starting(trigger.at));
         outage.end_recovery(trigger.at);
         outage.trigger.get_or_insert(trigger);
+        outage.held.add(failing);
     }
 
     /// Applies the end of the latest maintenance window that an operator has set.
     pub fn maintain(state: &mut Option<Outage>, until: Timestamp, now: Timestamp) {
         if until > now {
-            state.get_or_insert_with(|| Outage::starting(now)).end_recovery(now);
+            let outage = state.get_or_insert_with(|| Outage::starting(now));
+            outage.end_recovery(now);
+            outage.held = NewCalls::All;
         }
         let Some(outage) = state else { return };
         // A window that had ended before this outage began does not belong to it.
@@ -134,6 +191,32 @@ impl Outage {
             self.is_recovering = true;
             self.earned = self.earned.saturating_add(2).min(MAX_PASSES);
         }
+    }
+
+    /// Returns whether the next new call is to be a trial. The pause before a trial doubles.
+    ///
+    /// A batch of 200 bad orders opens the breaker, and most of them wait in its queue. Its probes would all go to
+    /// those. Only a call that arrives later shows that the service is up.
+    pub fn is_trial_due(&self, now: Timestamp) -> bool {
+        if self.failure(now).is_none() || self.trials.len() >= MAX_TRIALS {
+            return false;
+        }
+        let previous = self.trials.last().copied().unwrap_or(self.opened);
+        now.since(previous) >= ROUND * (1 << self.trials.len())
+    }
+
+    /// Records a trial, unless it is known. It takes the place of the next probe.
+    pub fn add_trial(&mut self, at: Timestamp) {
+        if self.trials.last().is_none_or(|last| *last < at) {
+            self.trials.push(at);
+            self.issued = self.issued.max(at);
+        }
+    }
+
+    /// Lets new calls through again.
+    pub fn admit_new_calls(&mut self) {
+        self.held = NewCalls::None;
+        self.trials.clear();
     }
 
     /// Returns whether a pass or an attempt from this time belongs to the current search for a recovery.
@@ -207,8 +290,13 @@ impl Outage {
             passes.push(count);
         }
         outage.issued = now;
-        // Close the breaker if the service has earned the maximum, or if passes are left over.
         let earned = std::mem::take(&mut outage.earned);
+        // Orders that always fail can fill the last lane for hours. New calls wait only until the others are served.
+        let ahead_of_retries = queue.iter().filter(|demand| demand.lane != Lane::Failed).map(|demand| demand.calls);
+        if earned > ahead_of_retries.sum() {
+            outage.admit_new_calls();
+        }
+        // Close the breaker if the service has earned the maximum, or if passes are left over.
         if earned == MAX_PASSES || left > 0 {
             *state = None;
         }

@@ -29,7 +29,7 @@ use super::trace::Trace;
 use super::transactional_start::start_in_a_transaction;
 use super::world::{KEY, World};
 use saga_engine::encoding::Encoding;
-use saga_model::decide::State;
+use saga_model::decide::{State, long_waits};
 use saga_model::exchange::catch_panic;
 use saga_model::journal::{Run, WaitName};
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -472,12 +472,13 @@ impl<'a> Driver<'a> {
         let is_restored = self.context.loss().is_some();
         // A worker may freeze while a cancel settles the run's review, and commit that when it resumes.
         let has_frozen = self.context.chooser.has_frozen_a_worker();
-        let is_active = |row: &&RunRow| {
+        for row in rows.iter().filter(|row| !row.state.is_terminal()) {
             let awaits_decision = is_restored && row.quarantined.is_none();
             let may_commit_later = has_frozen && row.worker.is_some();
-            row.state != State::Review || awaits_decision || may_commit_later
-        };
-        for row in rows.iter().filter(|row| !row.state.is_terminal()).filter(is_active) {
+            let is_active = row.state != State::Review || awaits_decision || may_commit_later;
+            if !is_active && !self.may_close_own_review(row).await {
+                continue;
+            }
             if row.worker.is_some() {
                 return false;
             }
@@ -496,6 +497,12 @@ impl<'a> Driver<'a> {
             }
         }
         are_all_idle
+    }
+
+    /// Whether the run's review is about a wait for another run, and so may close without a person.
+    async fn may_close_own_review(&self, row: &RunRow) -> bool {
+        let is_about_wait = |run: &Run| long_waits::under_review(run).is_some();
+        row.quarantined.is_none() && self.context.with_run(row.run, is_about_wait).await.unwrap_or(false)
     }
 
     /// Chooses a response to a new wait and returns `None`. If there is no new wait, returns whether the run waits
@@ -544,6 +551,7 @@ impl<'a> Driver<'a> {
             .await
             .or_else(|| base::check_end(context, &end, &runs, &reviews))
             .or_else(|| base::check_unprovoked_reviews(context, &end))
+            .or_else(|| invariants::long_waits::check(context, &runs))
             .or_else(|| super::long_steps::check_heartbeats(context, &end))
             .or_else(|| invariants::compounds::check(context, &runs))
             .or_else(|| invariants::declarations::check_leftovers(context, &runs))

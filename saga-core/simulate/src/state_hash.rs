@@ -128,7 +128,7 @@ impl Context {
             for breaker in self.sagas.breakers() {
                 let stored = StoredBreaker::read(registers, breaker.name, self.now()).await;
                 let outage = stored.ok().and_then(|stored| stored.outage);
-                state.add(outage.map(|outage| outage.is_recovering));
+                state.add(outage.map(|outage| (outage.is_recovering, outage.held)));
             }
         }
         // Non-blocking reviews are not in any journal.

@@ -428,7 +428,7 @@ wrap_store!(
         through(gated):
             now, journal, inbox, run, list, reviews, notices, sweep, quarantined, workers, health, paused, journals,
             ended, has_removed_runs, recent_open_runs, runs_matching, query_runs, ended_reviews, describe, trouble,
-            supports, renew, leave;
+            supports, renew, leave, is_review_taken;
         // These never block, even if the worker is dead or frozen.
         forward(context.store):
             find, notified, remind, report, described, changed, news, has_one_writer, deduplication;

@@ -14,7 +14,7 @@ wrap_store!(
             operations, begin_again, changed, news, journals, runs_by_id, ended, has_removed_runs, recent_open_runs,
             last_entries, runs_matching, query_runs, ended_reviews, remind, report, describe, descriptions,
             described, paused, schedules, has_one_writer, transaction_warning, takes_over_early, deduplication,
-            supports, key_registers, shards, shard_of_tenant, server_identity, trouble, open_runs;
+            supports, key_registers, shards, shard_of_tenant, server_identity, trouble, open_runs, is_review_taken;
     )]
     impl Store for MinimalStore {}
 );

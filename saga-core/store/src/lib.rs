@@ -353,6 +353,12 @@ pub trait Store: Any + Send + Sync {
         })
     }
 
+    /// Returns whether a person has taken an open review: it has an assignee or a proposal. A run does not close such
+    /// a review by itself. By default every review counts as taken, and waits for a decision.
+    fn is_review_taken(&self, _run: RunId, _review: u32) -> StoreFuture<'_, bool> {
+        Box::pin(std::future::ready(Ok(true)))
+    }
+
     /// Takes up to `limit` due notices for the owners of open reviews, longest due first. Concurrent callers get
     /// different notices.
     ///

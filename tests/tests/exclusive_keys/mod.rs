@@ -2,4 +2,5 @@
 
 pub mod exclusion;
 pub mod families;
+pub mod long_waits;
 pub mod ordering;

@@ -5,6 +5,7 @@ pub mod guards;
 pub mod leftovers;
 pub mod once;
 pub mod once_lifetime;
+pub mod once_waits;
 pub mod replaced;
 pub mod steps;
 pub mod unseen;

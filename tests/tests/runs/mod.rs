@@ -9,3 +9,4 @@ pub mod retention;
 pub mod schedules;
 pub mod stale_callers;
 pub mod turns;
+pub mod wrong_clock;

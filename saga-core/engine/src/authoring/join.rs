@@ -54,6 +54,9 @@ macro_rules! join {
 /// limit of 0 is treated as 1. The rules of [`join!`](crate::join) apply, and no further branch starts once one has
 /// failed. The macro works only inside `#[saga]` and `#[part]`.
 ///
+/// Without `at most`, all branches start at once. Under `Defaults::V1`, the run still has at most 128 requests of one
+/// step in flight, and queues the others. A larger `at most`, or a `limit` on the step, replaces that number.
+///
 /// With `fail fast` before the `=>`, the first `Err` to occur becomes the result. The other branches then lose, as in
 /// [`first!`](crate::first): their waits end and their steps are undone.
 ///
@@ -222,9 +225,11 @@ impl<'a, T, E> All<'a, T, E> {
         self.branches.push(Branch::new(future));
     }
 
-    /// Tells the driver the number of branches, for the journal limit. Used by generated code.
+    /// Tells the driver the number of branches, and their bound. Used by generated code.
     pub fn announce(&self, saga: &Saga) {
-        saga.exchange.note_fan_out(self.branches.len());
+        // The macro passes `usize::MAX` if there is no `at most`.
+        let bound = if self.limit == usize::MAX { None } else { Some(self.limit) };
+        saga.exchange.note_fan_out(self.branches.len(), bound);
     }
 
     /// Polls the woken branches in source order, and then starts further ones. Returns the number of the first branch

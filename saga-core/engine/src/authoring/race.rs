@@ -132,6 +132,7 @@ impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
     /// Runs at most `limit` branches at a time, and returns all outputs or the first error to occur.
     pub fn all(mut self, limit: usize) -> Wait<'a, Result<Vec<T>, E>> {
         Box::pin(async move {
+            self.branches.limit = limit;
             self.branches.announce(&self.saga);
             self.run_until(limit.max(1), Result::is_err).await.transpose()?;
             self.branches.take_outputs()

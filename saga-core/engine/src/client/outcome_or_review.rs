@@ -63,12 +63,22 @@ impl UntypedHandle {
 }
 
 impl Client {
+    /// A run in review becomes due at once when a decision arrives, and then no longer needs a person. One that is due
+    /// later will only look whether the cause of its review has gone.
+    async fn awaits_decision(&self, row: &RunRow) -> Result<bool, ClientError> {
+        if row.state != State::Review {
+            return Ok(false);
+        }
+        match row.due {
+            Some(due) => Ok(row.worker.is_none() && due > self.store.now().await?),
+            None => Ok(true),
+        }
+    }
+
     /// Returns the run if a review blocks it, or else an awaited descendant that a review blocks.
     fn find_blocked_run(&self, row: RunRow, definition: &'static Definition) -> ClientFuture<'_, Option<RunRow>> {
         Box::pin(async move {
-            // A run in review becomes due when a decision arrives, and then no longer needs a person.
-            let awaits_decision = row.state == State::Review && row.due.is_none();
-            if row.quarantined.is_some() || awaits_decision {
+            if row.quarantined.is_some() || self.awaits_decision(&row).await? {
                 return Ok(Some(row));
             }
             let has_children = definition.children().next().is_some();

@@ -2,13 +2,20 @@
 
 use super::attempts::AttemptInfo;
 use super::{RunDriver, Stop};
-use crate::runtime::breakers::BreakerWaiter;
+use crate::runtime::breaker_waiters::BreakerWaiter;
+use crate::runtime::breakers::{EndedAttempt, LocalBreaker};
 use crate::runtime::queue_place::QueuePlace;
+use crate::runtime::run_waker::RunWaker;
 use crate::runtime::shared::Shared;
 use saga_model::decide::AuthoredOutcome;
 use saga_model::decide::breakers::{OpenBreaker, ServiceFailure, demands, verdict};
-use saga_model::outage::{ROUND, Trigger};
-use saga_model::run::Timestamp;
+use saga_model::decide::directive::Directive;
+use saga_model::outage::{Demand, Lane, ROUND, Trigger};
+use saga_model::run::{RunId, Timestamp};
+use std::time::Duration;
+
+/// The time in which a worker reads a breaker again before a trial.
+const REFRESH: Duration = Duration::from_millis(100);
 
 impl RunDriver {
     pub(super) fn open_breakers(&self, shared: &Shared) -> Vec<OpenBreaker> {
@@ -33,13 +40,22 @@ impl RunDriver {
         let breaker = self.registered.steps.extras.get(ended.contract.name)?.breaker?;
         let local = shared.breakers.get(breaker.name)?;
         let at = shared.clock.now();
+        let attempt = EndedAttempt {
+            run: self.id(),
+            tenant: &self.run.tenant,
+            phase: ended.phase,
+            started: ended.started_at,
+            is_new_call: self.run.held_up_since(ended.call).is_none(),
+        };
         let Err(report) = verdict(outcome)? else {
-            local.add_answer(ended.started_at, ended.phase);
+            local.add_answer(&attempt);
             return None;
         };
         let owner = ended.contract.owner.unwrap_or(self.registered.definition.owner);
-        local.add_failure(ended.started_at, || Trigger { code: report.code.clone(), owner: owner.to_owned(), at });
-        Some(ServiceFailure { breaker, is_closed: local.outage().is_none(), at })
+        local.add_failure(&attempt, || Trigger { code: report.code.clone(), owner: owner.to_owned(), at });
+        let outage = local.outage();
+        let holds_new_calls = outage.as_ref().is_some_and(|outage| outage.held.include(attempt.tenant));
+        Some(ServiceFailure { breaker, is_closed: outage.is_none(), holds_new_calls, at })
     }
 
     pub(super) fn waits_at_breaker(&self) -> bool {
@@ -65,6 +81,10 @@ impl RunDriver {
         self.commit(shared).await?;
         for (name, demand, since) in demands(&self.run) {
             let Some(local) = shared.breakers.get(name) else { continue };
+            if demand.lane == Lane::Fresh && local.start_trial(self.id(), shared.clock.now()) {
+                pass_for_trial(shared, local, self.id()).await?;
+                continue;
+            }
             let waiter = BreakerWaiter {
                 breaker: name.to_owned(),
                 demand,
@@ -79,4 +99,14 @@ impl RunDriver {
         }
         Ok(())
     }
+}
+
+/// Sends a run a pass for one call.
+async fn pass_for_trial(shared: &Shared, local: &LocalBreaker, run: RunId) -> Result<(), Stop> {
+    // An operator has just started a maintenance window, which makes the pass void. This worker may not know it yet.
+    local.changed.notify_one();
+    tokio::time::sleep(REFRESH).await;
+    let passes = Demand { calls: 1, lane: Lane::Fresh };
+    let pass = Directive::PassBreaker { breaker: local.declared.name.to_owned(), passes, issued: shared.clock.now() };
+    Ok(RunWaker::of(shared).wake(run, pass).await?)
 }

@@ -1,14 +1,15 @@
 //! Gets permits for the calls that `decide` reports as blocked by a rate or concurrency limit. Each blocked attempt
 //! holds a ticket: a place in the limit's queue, which becomes the permit when it is granted.
 //!
-//! A run that has nothing to do but wait for a permit gives up its slot. It keeps its lease only while the permit is
-//! near, and not if its tenant has a limit on concurrent runs, because stores count leases against that limit.
-//! Otherwise it joins the limit's stored queue, from which `worker/limits` wakes it.
+//! A run keeps its slot until the limit has refused its attempt, so slots bound the runs that ask at once. It then keeps
+//! its lease only while the permit is near, and not if its tenant has a limit on concurrent runs, because stores count
+//! leases against that limit. Otherwise it joins the limit's stored queue, from which `worker/limits` wakes it.
 
 use super::{RunDriver, Stop};
 use crate::authoring::limit_key;
 use crate::authoring::step_table::AttemptFuture;
-use crate::runtime::limit_queue::{MAX_QUEUE_LEN, Queue, QueueId, RESERVED, Rank, RunTickets, Ticket};
+use crate::runtime::limit_order::Rank;
+use crate::runtime::limit_queue::{Queue, QueueId, RESERVED, RunTickets, Ticket};
 use crate::runtime::limit_waiters::Waiter;
 use crate::runtime::queue_place::QueuePlace;
 use crate::runtime::shared::Shared;
@@ -117,7 +118,7 @@ impl RunDriver {
             (self.run.priority().unwrap_or_default(), self.run.updated)
         };
         let rank = if attempt.is_undo { Rank::Undo } else { Rank::Forward(priority) };
-        queue.join(rank, since, Some(self.lease.clone()))
+        queue.join(rank, &self.run.tenant, since, Some(self.lease.clone()))
     }
 
     /// Returns the queue of the attempt's limit or, if that limit has keys, the queue of the call's limit key.
@@ -188,10 +189,13 @@ impl RunDriver {
         };
         let reason = format!("waits for its turn at the limit `{limit}`");
         self.commit(shared).await?;
-        let is_far_behind = self.waiting().all(|ticket| ticket.is_preceded_by(MAX_QUEUE_LEN));
+        // A run that is far behind takes its slot along to the stored queue. The worker therefore claims a backlog only as
+        // fast as the store can queue it.
+        let is_far_behind = self.waiting().all(|ticket| ticket.is_preceded_by(ticket.queue().reach()));
         if !is_far_behind && let WaitResult::Decide = self.wait_in_memory(shared, until, &reason).await? {
-            // The run gave up its slot for the wait, and needs one to go on.
+            // If the run gave up its slot for the wait, it needs one to go on.
             if !shared.is_stopping()
+                && !shared.leases.has_slot(self.id())
                 && let Some(slot) = shared.slots.acquire(Holder::claimed(&self.run.saga, &self.run.tenant)).await
             {
                 self.lease.hold_slot(slot);
@@ -202,14 +206,13 @@ impl RunDriver {
         self.wait_in_store(shared, until).await
     }
 
-    /// Waits with the lease but without a slot.
+    /// Waits with the lease. The only request is one commit, which names the limit in the summary.
     async fn wait_in_memory(
         &mut self,
         shared: &Shared,
         until: Option<Timestamp>,
         reason: &str,
     ) -> Result<WaitResult, Stop> {
-        self.lease.release_slot();
         let started = Instant::now();
         let store_time = shared.clock.now();
         let mut parks_at = self.keeps_lease_for(shared).map(|duration| started + duration);
@@ -224,24 +227,18 @@ impl RunDriver {
                 return Ok(WaitResult::Decide);
             }
             // A ticket that has not been compared with the free capacity yet may be granted at any moment.
-            let may_park = parks_at.is_some_and(|at| at <= now) && self.waiting().all(Ticket::is_answered);
-            if may_park {
+            let is_refused = self.waiting().all(Ticket::is_answered);
+            if is_refused && parks_at.is_some_and(|at| at <= now) {
                 if !self.should_keep_lease(shared) {
                     return Ok(WaitResult::Park);
                 }
                 parks_at = Some(now + KEEPS_LEASE);
             }
+            if is_refused {
+                self.lease.release_slot();
+            }
             if reports_at.is_some_and(|at| at <= now) {
                 reports_at = None;
-                // Refresh the paused sagas early, or the summary might name the limit when a pause is the real reason.
-                if let Ok(paused) = shared.store.paused().await
-                    && shared.paused.replace(paused)
-                {
-                    shared.due.notify_one();
-                }
-                if self.is_saga_paused(shared) {
-                    return Ok(WaitResult::Decide);
-                }
                 self.journal.wait_reason = Some(reason.to_owned());
                 self.persist(shared, LeaseAction::Keep, false).await?;
                 continue;
@@ -253,7 +250,8 @@ impl RunDriver {
     }
 
     fn needs_decision(&self, shared: &Shared) -> bool {
-        self.waiting().any(Ticket::is_granted) || shared.is_stopping() || self.has_unread_items()
+        let has_permit = self.waiting().any(Ticket::is_granted);
+        has_permit || shared.is_stopping() || self.has_unread_items() || self.is_saga_paused(shared)
     }
 
     /// Returns how long a waiting run keeps its lease in any case, or `None` if there is no bound.
@@ -287,6 +285,7 @@ impl RunDriver {
             let waiter = Waiter {
                 queue: queue.id.clone(),
                 rank: ticket.rank(),
+                tenant: self.run.tenant.clone(),
                 since: ticket.since(),
                 run: self.id(),
                 fence: self.lease.fence,
@@ -298,6 +297,7 @@ impl RunDriver {
         // Join first. If the run is woken before it has released its lease, the store refuses the release.
         for (queue, waiter) in places.values() {
             if let Some(registers) = shared.store.registers() {
+                let _turn = shared.limits.joins.acquire().await;
                 waiter.join(registers).await?;
             }
             queue.stored.notify_one();

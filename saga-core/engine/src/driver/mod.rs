@@ -29,6 +29,7 @@ mod incidents;
 mod journal_buffer;
 mod limits;
 mod load;
+mod long_waits;
 mod non_blocking_reviews;
 mod once;
 mod parking;
@@ -132,6 +133,10 @@ enum WaitFor {
     ExclusiveKey(Option<Timestamp>),
     /// The registers of these calls' `once` claims. A wait for an attempt also ends at the given time.
     Claims(Vec<CallNumber>, Option<Timestamp>),
+    /// A change of the holder that has denied this call its claim. Without one, the run sleeps until the given time.
+    Holder(CallNumber, Option<Timestamp>),
+    /// The run's own `retry` of its review. If a person has taken the review, the run sleeps until the given time.
+    OwnRetry(Option<Timestamp>),
     /// Another worker, which can read this value.
     Reader(Box<Unreadable>),
     /// The commit that ends the run.
@@ -242,6 +247,8 @@ impl RunDriver {
             WaitFor::Permit(until) => Box::pin(self.wait_at_limit(shared, until)).await,
             WaitFor::Claims(calls, until) => Box::pin(self.settle_claims(shared, calls, until)).await,
             WaitFor::ExclusiveKey(until) => Box::pin(self.wait_for_exclusive_key(shared, until)).await,
+            WaitFor::Holder(call, until) => Box::pin(self.look_at_holder(shared, call, until)).await,
+            WaitFor::OwnRetry(until) => Box::pin(self.retry_own_review(shared, until)).await,
 
             // This worker has nothing to do for the run.
             WaitFor::Until(_) if self.must_retain_exclusive_key() => Box::pin(self.retain_exclusive_key(shared)).await,
@@ -287,6 +294,8 @@ impl RunDriver {
             }
             Next::Blocked { on: Blocker::Key, until } => Some(WaitFor::ExclusiveKey(until)),
             Next::Blocked { on: Blocker::Claims(calls), until } => Some(WaitFor::Claims(calls, until)),
+            Next::Blocked { on: Blocker::Holder(call), until } => Some(WaitFor::Holder(call, until)),
+            Next::Blocked { on: Blocker::OwnRetry, until } => Some(WaitFor::OwnRetry(until)),
             Next::Unreadable(unreadable) => Some(self.wait_for_reader(unreadable)),
             Next::Diverged(problem) => Some(self.wait_for_reader(Unreadable { problem, source: Source::Worker })),
             Next::Ended => Some(WaitFor::End),
@@ -412,7 +421,7 @@ impl RunDriver {
                     return false;
                 }
                 Stop::Store(error) => {
-                    warn!(run = %self.id(), %error, "the store does not answer: the worker stops the run, and releases its lease or lets it expire");
+                    warn_of_outage!(shared.warnings, run = %self.id(), %error, "the store does not answer: the worker stops the run, and releases its lease or lets it expire");
                     return false;
                 }
             };

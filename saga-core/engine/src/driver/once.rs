@@ -11,10 +11,10 @@ use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use saga_model::contract::Class;
 use saga_model::decide::once::{self, ClaimRecord, HolderRun, Update};
-use saga_model::journal::{Discrepancy, Entry, Reason};
+use saga_model::journal::{Discrepancy, Entry, Reason, Run};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::registers::families::ONCE_CLAIM;
-use saga_store::registers::{Listed, Stored};
+use saga_store::registers::{Listed, Register, Stored};
 use saga_store::{RegisterChange, StoreError};
 use std::time::Duration;
 
@@ -186,16 +186,15 @@ impl RunDriver {
 
     /// Takes or releases one claim. Returns `None` if the call waits, or has to look at the register again.
     async fn update_register(&mut self, shared: &Shared, call: CallNumber) -> Result<Option<Entry>, Stop> {
-        let broken = |cause: String| Stop::Broken(Reason::JournalBroken, cause);
-        let store = shared.store.registers().ok_or_else(|| broken("`once` needs a store with registers".to_owned()))?;
         let (name, own) = self.own_record(shared, call)?;
-        let register = ONCE_CLAIM.named::<ClaimRecord>(store, name);
-        let text = register.read_text().await?;
-        let Stored { text, value: stored } = register.decode(text).map_err(|error| broken(error.to_string()))?;
+        let (register, Stored { text, value: stored }) = read_register(shared, name).await?;
 
         let update = match once::uncontended(&self.run, &own, stored.as_ref()) {
             Ok(update) => update,
-            Err(other) => self.contend(shared, &own, other).await?,
+            Err(record) => {
+                let holder = LoadedHolder::of(shared, record).await?;
+                once::contend(&self.run, self.registered.definition, &own, record, holder.run(), shared.clock.now())
+            }
         };
         match update {
             Update::Swap(record, entry) => {
@@ -211,23 +210,60 @@ impl RunDriver {
         }
     }
 
-    /// Decides for a call whose register names another call, by looking at that call's run.
-    async fn contend(
+    /// Closes the review of a denied call if the denial is outdated. Otherwise suspends the run until `until`.
+    pub(super) async fn look_at_holder(
         &mut self,
         shared: &Shared,
-        own: &ClaimRecord,
-        record: &ClaimRecord,
-    ) -> Result<Update, StoreError> {
-        let loaded = codec::load(&*shared.store, &shared.encoding.clone().lenient(), record.holder.run).await;
-        let holder = match &loaded {
-            Ok(run) => HolderRun::Loaded(run),
-            Err(LoadError::Store(error)) => return Err(error.clone()),
-            Err(_) => match shared.store.run(record.holder.run).await? {
+        call: CallNumber,
+        until: Option<Timestamp>,
+    ) -> Result<(), Stop> {
+        let (name, _) = self.own_record(shared, call)?;
+        let (_, stored) = read_register(shared, name).await?;
+        if let Some(record) = stored.value {
+            let holder = LoadedHolder::of(shared, &record).await?;
+            if once::is_denial_current(&self.run, call, &record, holder.run(), shared.clock.now()) {
+                return self.suspend(shared, until).await;
+            }
+        }
+        self.retry_own_review(shared, until).await
+    }
+}
+
+async fn read_register(
+    shared: &Shared,
+    name: String,
+) -> Result<(Register<'_, ClaimRecord>, Stored<ClaimRecord>), Stop> {
+    let broken = |cause: String| Stop::Broken(Reason::JournalBroken, cause);
+    let store = shared.store.registers().ok_or_else(|| broken("`once` needs a store with registers".to_owned()))?;
+    let register = ONCE_CLAIM.named::<ClaimRecord>(store, name);
+    let text = register.read_text().await?;
+    let stored = register.decode(text).map_err(|error| broken(error.to_string()))?;
+    Ok((register, stored))
+}
+
+/// The owned form of a [`HolderRun`].
+enum LoadedHolder {
+    Loaded(Box<Run>),
+    Missing(HolderRun<'static>),
+}
+
+impl LoadedHolder {
+    async fn of(shared: &Shared, record: &ClaimRecord) -> Result<LoadedHolder, StoreError> {
+        match codec::load(&*shared.store, &shared.encoding.clone().lenient(), record.holder.run).await {
+            Ok(run) => Ok(LoadedHolder::Loaded(Box::new(run))),
+            Err(LoadError::Store(error)) => Err(error),
+            Err(_) => Ok(LoadedHolder::Missing(match shared.store.run(record.holder.run).await? {
                 Some(row) => HolderRun::Unreadable { has_ended: row.state.is_terminal() },
                 None => HolderRun::Purged,
-            },
-        };
-        Ok(once::contend(&self.run, self.registered.definition, own, record, holder, shared.clock.now()))
+            })),
+        }
+    }
+
+    fn run(&self) -> HolderRun<'_> {
+        match self {
+            LoadedHolder::Loaded(run) => HolderRun::Loaded(run),
+            LoadedHolder::Missing(missing) => *missing,
+        }
     }
 }
 

@@ -13,7 +13,7 @@ impl RunDriver {
         let breakers = self.open_breakers(shared);
         // A simulation that skips limits has no queues.
         let limited = if shared.limits.is_empty() { &[] } else { self.registered.limited.as_slice() };
-        let endless_holder = self.exclusive_key.endless_holder.take();
+        let key_stall = self.exclusive_key.stall.take();
         let fresh = shared.random.uuid();
         // The store's ID is loaded only if a saga calls `new_uuid`. Otherwise any value will do, because the IDs of
         // runs do not depend on it.
@@ -30,7 +30,7 @@ impl RunDriver {
                 claim_waits: self.claim_waits(),
                 lacks_key: self.lacks_exclusive_key(),
                 is_exclusive: self.is_exclusive(),
-                endless_holder,
+                key_stall: key_stall.as_deref(),
             },
             run: &self.run,
             definition: self.registered.definition,

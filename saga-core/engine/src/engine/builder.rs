@@ -469,6 +469,7 @@ impl EngineBuilder<()> {
             breakers,
             key_scans: Default::default(),
             vitals: Default::default(),
+            warnings: Default::default(),
             settings: self.settings,
             profile: self.profile,
         }))

@@ -1,4 +1,5 @@
-//! One worker's queue for one limit. It tracks waiting and admitted attempts, and admits them by [`Rank`].
+//! One worker's queue for one limit. It tracks waiting and admitted attempts, and admits them in the order
+//! of `limit_order.rs`.
 //!
 //! `worker/limits` decides how many attempts the worker may admit. While a limit is far from exhausted, it also reserves
 //! *spare* permits, which admit an attempt without a write. They count as admitted attempts that are not sent yet.
@@ -7,6 +8,8 @@
 //! have released their lease to wait.
 
 use super::leases::HeldLease;
+use super::limit_order::{Position, Rank, Turns};
+use super::queue_place::Section;
 use crate::sync::Mutex;
 use saga_model::contract::Limit;
 use saga_model::decide::LimitedCall;
@@ -43,14 +46,14 @@ const LONGEST_PERIOD_WITH_SPARES: Duration = Duration::from_secs(10);
 /// The most attempts that wait in a worker's memory at one limit. Further runs wait in the store.
 pub(crate) const MAX_QUEUE_LEN: usize = 1_000;
 
+/// This many attempts may wait in a worker's memory even at a small and slow limit.
+const MIN_REACH: usize = 8;
+
 /// How long a ticket is reserved for a run that was woken and has not been claimed yet.
 pub(crate) const RESERVED: Duration = Duration::from_secs(1);
 
 /// The period over which a queue measures how fast it moves.
 const RECENT: Duration = Duration::from_secs(2);
-
-/// One in this many permits goes to the attempt that has waited longest, whatever its priority.
-const OLDEST_ONE_IN: u64 = 8;
 
 /// Identifies a queue among all workers.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -63,20 +66,6 @@ pub(crate) struct QueueId {
 impl QueueId {
     pub(crate) fn new(limit: &str, key: Option<&str>) -> QueueId {
         QueueId { limit: limit.to_owned(), key: key.map(|key| Payload::from_bytes(key.as_bytes()).digest()) }
-    }
-}
-
-/// The part of a queue in which an attempt waits. Lower values go first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Rank {
-    Undo,
-    Forward(Priority),
-}
-
-impl Rank {
-    pub(crate) fn all() -> impl Iterator<Item = Rank> {
-        [Rank::Undo].into_iter().chain(Priority::ALL.iter().copied().map(Rank::Forward))
     }
 }
 
@@ -119,27 +108,11 @@ pub(crate) struct Queue {
     pub(crate) proxy_granted: Notify,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Position {
-    rank: Rank,
-    /// The time at which the attempt started to wait.
-    since: Timestamp,
-    /// The number of its ticket.
-    number: u64,
-}
-
-impl Position {
-    fn first_of(rank: Rank) -> Position {
-        Position { rank, since: Timestamp(i64::MIN), number: 0 }
-    }
-}
-
 #[derive(Default)]
 struct State {
     /// The waiting attempts, each with the lease through which its run is woken. A run in the stored queue has none.
     waiting: BTreeMap<Position, Option<Arc<HeldLease>>>,
-    /// The number of waiting attempts that were admitted so far.
-    turn: u64,
+    turns: Turns,
     /// The times at which waiting attempts were admitted within the last [`RECENT`].
     admitted: VecDeque<Instant>,
     /// The number of the next ticket.
@@ -169,25 +142,14 @@ impl State {
     }
 
     fn undos(&self) -> usize {
-        self.waiting.range(..Position::first_of(Rank::Forward(Priority::High))).count()
+        self.waiting.range(..Position::start_of_rank(Rank::Forward(Priority::High))).count()
     }
 
     /// Removes the attempt that is next, and returns its lease. The outer `None` means that nothing waits, and the
     /// inner one that the attempt belongs to a run in the stored queue.
     fn pop_next(&mut self) -> Option<Option<Arc<HeldLease>>> {
-        let mut next = *self.waiting.first_key_value()?.0;
-        self.turn += 1;
-        let is_turn_of_oldest = self.turn.is_multiple_of(OLDEST_ONE_IN);
-        if is_turn_of_oldest && next.rank != Rank::Undo {
-            next = self.oldest().unwrap_or(next);
-        }
+        let next = self.turns.next(&self.waiting)?;
         self.waiting.remove(&next)
-    }
-
-    /// Returns the attempt that has waited longest, whatever its rank.
-    fn oldest(&self) -> Option<Position> {
-        let first_of_each_rank = Rank::all().filter_map(|rank| self.waiting.range(Position::first_of(rank)..).next());
-        first_of_each_rank.map(|(first, _)| *first).min_by_key(|first| first.since)
     }
 
     /// Returns the sent attempts in at most [`MAX_EXPIRIES`] groups. Each group expires with its last attempt.
@@ -314,10 +276,27 @@ impl Queue {
         if self.limit().rate.is_some_and(|(_, period)| period > RECENT) { 0 } else { state.admitted.len() }
     }
 
+    /// Returns the number of waiting attempts that may get a permit soon.
+    pub(crate) fn reach(&self) -> usize {
+        self.burst().max(self.pace()).clamp(MIN_REACH, MAX_QUEUE_LEN)
+    }
+
+    /// Returns the tenant that got the last permit of a rank.
+    pub(crate) fn last_served(&self, rank: Rank) -> Option<Section> {
+        self.state.lock().turns.last_served.get(&rank).copied()
+    }
+
     /// Queues an attempt. `since` is the time at which it started to wait.
-    pub(crate) fn join(self: &Arc<Queue>, rank: Rank, since: Timestamp, run: Option<Arc<HeldLease>>) -> Ticket {
+    pub(crate) fn join(
+        self: &Arc<Queue>,
+        rank: Rank,
+        tenant: &str,
+        since: Timestamp,
+        run: Option<Arc<HeldLease>>,
+    ) -> Ticket {
+        let section = Section::of(tenant);
         let mut state = self.state.lock();
-        let position = Position { rank, since, number: state.next };
+        let position = Position { rank, section, since, number: state.next };
         state.next += 1;
         let now = Instant::now();
         state.streak = Some((now, state.streak(now).saturating_add(1)));
@@ -430,8 +409,9 @@ impl Ticket {
 
     /// Returns whether at least `others` attempts wait ahead of this one.
     pub(crate) fn is_preceded_by(&self, others: usize) -> bool {
-        let waiting = &self.queue.state.lock().waiting;
-        waiting.len() >= others && waiting.range(..self.position).take(others).count() == others
+        let State { waiting, turns, .. } = &*self.queue.state.lock();
+        let is_waiting = waiting.contains_key(&self.position);
+        is_waiting && waiting.len() > others && turns.is_preceded_by(waiting, self.position, others)
     }
 
     pub(crate) fn rank(&self) -> Rank {
@@ -487,19 +467,32 @@ pub(crate) type RunTickets = BTreeMap<LimitedCall, Ticket>;
 
 /// The tickets of the runs that this worker has woken, and that have not been claimed yet.
 #[derive(Default)]
-pub(crate) struct ReservedTickets(Mutex<BTreeMap<Reservation, Ticket>>);
+pub(crate) struct ReservedTickets(Mutex<BTreeMap<Reservation, ReservedTicket>>);
+
+struct ReservedTicket {
+    ticket: Ticket,
+    /// Whether this worker has the run's saga. Workers with different sagas can share a limit.
+    is_executable: bool,
+}
 
 /// A run, a queue, and whether the ticket is for an undo.
 pub(crate) type Reservation = (RunId, QueueId, bool);
 
 impl ReservedTickets {
-    pub(crate) fn reserve(&self, reservation: Reservation, ticket: Ticket) {
-        self.0.lock().insert(reservation, ticket);
+    pub(crate) fn reserve(&self, reservation: Reservation, ticket: Ticket, is_executable: bool) {
+        self.0.lock().insert(reservation, ReservedTicket { ticket, is_executable });
+    }
+
+    /// Returns whether a ticket is reserved for this run, and this worker can execute it.
+    pub(crate) fn awaits(&self, run: RunId) -> bool {
+        self.0.lock().iter().any(|((owner, ..), reserved)| *owner == run && reserved.is_executable)
     }
 
     /// Returns the ticket of a run that this worker has claimed.
     pub(crate) fn take(&self, reservation: Reservation, lease: &Arc<HeldLease>) -> Option<Ticket> {
-        self.0.lock().remove(&reservation).inspect(|ticket| ticket.set_lease(lease))
+        let ticket = self.0.lock().remove(&reservation)?.ticket;
+        ticket.set_lease(lease);
+        Some(ticket)
     }
 
     pub(crate) fn has(&self, reservation: Reservation) -> bool {
@@ -520,7 +513,7 @@ mod tests {
     use super::*;
 
     fn join(queue: &Arc<Queue>) -> Ticket {
-        queue.join(Rank::Forward(Priority::Normal), Timestamp(0), None)
+        queue.join(Rank::Forward(Priority::Normal), "", Timestamp(0), None)
     }
 
     /// Returns a queue after `attempts` attempts and an exchange that granted all the spare permits that it wanted.

@@ -5,10 +5,15 @@
 use super::limit_queue::{Queue, QueueId, ReservedTickets};
 use crate::sync::Mutex;
 use saga_model::contract::{Limit, LimitSize};
+use saga_model::run::RunId;
 use saga_store::{LimitSetting, Store, StoreError};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, Semaphore};
+
+/// The most runs of a worker that join stored queues at once. A backlog would otherwise fill the store's connections, and
+/// the attempts that have permits would wait behind it.
+const JOINS_AT_ONCE: usize = 16;
 
 /// A limit as the worker's steps declare it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,12 +45,19 @@ pub(crate) struct Limits {
     /// Notified when a queue opens.
     pub(crate) opened: Notify,
     pub(crate) reserved: ReservedTickets,
+    /// See [`JOINS_AT_ONCE`].
+    pub(crate) joins: Semaphore,
 }
 
 impl Limits {
     pub(crate) fn new(declared: BTreeMap<&'static str, Declared>) -> Limits {
-        let limits =
-            Limits { declared, state: Mutex::default(), opened: Notify::new(), reserved: ReservedTickets::default() };
+        let limits = Limits {
+            declared,
+            state: Mutex::default(),
+            opened: Notify::new(),
+            reserved: ReservedTickets::default(),
+            joins: Semaphore::new(JOINS_AT_ONCE),
+        };
         for name in limits.declared.keys() {
             limits.open(&QueueId::new(name, None));
         }
@@ -54,6 +66,14 @@ impl Limits {
 
     pub(crate) fn is_empty(&self) -> bool {
         self.declared.is_empty()
+    }
+
+    /// Returns whether a run that is woken for a permit should be claimed at once, and get the next free slot.
+    ///
+    /// 20,000 timers fire together, and their runs fill all slots on their way to a stored queue. A woken run is due later
+    /// than all of them, so its permit would go unused until the last one has been claimed.
+    pub(crate) fn must_pass_backlog(&self, run: RunId) -> bool {
+        self.joins.available_permits() == 0 && self.reserved.awaits(run)
     }
 
     pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> {

@@ -2,6 +2,7 @@
 //! queues. `shared::Shared` bundles it.
 
 pub mod body;
+pub(crate) mod breaker_waiters;
 pub(crate) mod breakers;
 pub(crate) mod completion;
 pub(crate) mod concurrent;
@@ -12,6 +13,7 @@ pub(crate) mod incidents;
 mod input_uses;
 pub(crate) mod key_scans;
 pub(crate) mod leases;
+pub(crate) mod limit_order;
 pub(crate) mod limit_queue;
 pub(crate) mod limit_waiters;
 pub(crate) mod limits;

@@ -72,9 +72,6 @@ pub(crate) struct Profile {
     /// Whether jitter lengthens that time, to keep the runs of a long queue from checking together. Simulated queues
     /// are short.
     pub(crate) spreads_queue_rechecks: bool,
-    /// Whether a run that has made calls checks on the holder of its exclusive key less often the longer it waits. A
-    /// simulated wait can last for years, and each check costs real time.
-    pub(crate) backs_off_rival_checks: bool,
     /// Whether a start may do the first scan for the runs with an exclusive key. In a real store that scan can be long,
     /// and the caller would wait for it. A simulation has only one start, which would otherwise never take the fast path.
     pub(crate) scans_exclusive_keys_on_start: bool,
@@ -109,7 +106,6 @@ impl Profile {
             inherits_timeouts: true,
             min_queue_recheck: Duration::from_secs(3_600),
             spreads_queue_rechecks: true,
-            backs_off_rival_checks: false,
             scans_exclusive_keys_on_start: false,
             remembers_key_forms: true,
             spawns_register_writes: true,
@@ -138,7 +134,6 @@ impl Profile {
             inherits_timeouts: false,
             min_queue_recheck: Duration::from_secs(30),
             spreads_queue_rechecks: false,
-            backs_off_rival_checks: true,
             scans_exclusive_keys_on_start: true,
             remembers_key_forms: false,
             spawns_register_writes: false,

@@ -1,73 +1,91 @@
 //! The register with which a suspended run waits in the queue of a limit or a circuit breaker.
+//!
+//! A queue has *lanes*: the ranks of a limit, or the lanes of a breaker. A lane has a *section* for each tenant, in which
+//! the places sort by the start of their wait. `worker/queues.rs` reads and wakes them.
 
-use super::concurrent::try_join_all;
-use saga_model::run::{RunId, RunMap};
+use saga_model::decide::directive::Directive;
+use saga_model::payload::Payload;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::registers::families::LIMIT_QUEUE;
 use saga_store::registers::{Family, Listed};
-use saga_store::{RegisterStore, RunRow, Store, StoreError};
+use saga_store::{RegisterStore, StoreError};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use std::fmt;
+
+/// The part of a lane that belongs to one tenant. It prints as its part of a name, and sorts in the same order.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Section(Option<u64>);
+
+impl Section {
+    pub(crate) fn of(tenant: &str) -> Section {
+        if tenant.is_empty() {
+            return Section(None);
+        }
+        let digest = Payload::from_bytes(tenant.as_bytes().to_vec()).digest();
+        Section(u64::from_str_radix(&digest[..16], 16).ok())
+    }
+
+    /// Returns the cursor just after this section: `:` sorts after the digits of a time, and before the next section.
+    pub(crate) fn end(self) -> String {
+        format!("{self}:")
+    }
+}
+
+impl fmt::Display for Section {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            Some(digest) => write!(f, "t{digest:016x} "),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Where the places of one lane are, and which tenant is next.
+pub(crate) struct StoredLane {
+    /// The prefix of the places without a tenant.
+    pub(crate) without_tenant: String,
+    /// The prefix of the other places, which their section follows.
+    pub(crate) with_tenant: String,
+    /// The start or the end of the section at which reading starts.
+    pub(crate) cursor: String,
+}
 
 /// A run's place in a stored queue.
 pub(crate) trait QueuePlace: Serialize + DeserializeOwned + Send + Sync {
-    const FAMILY: &'static Family;
+    fn family(&self) -> &'static Family;
 
-    /// Returns the name of its register. Names sort in the order in which the runs are served.
+    /// Returns the name of its register.
     fn name(&self) -> String;
 
     /// Returns the run, and the fence of the lease that it releases. Once the run is leased again, the place is void.
     fn lease(&self) -> (RunId, u64);
+
+    /// Returns the ID that deduplicates the messages of several workers that wake the run.
+    fn wakeup_id(&self) -> String;
+
+    /// Returns the message that makes the run decide again, when the queue has nothing to give it.
+    fn dismissal(&self, now: Timestamp) -> Directive;
 
     fn value(&self) -> String {
         serde_json::json!(self).to_string()
     }
 
     async fn join(&self, registers: &dyn RegisterStore) -> Result<(), StoreError> {
-        Self::FAMILY.named(registers, self.name()).swap(None, Some(self)).await.map(drop)
+        self.family().named(registers, self.name()).swap(None, Some(self)).await.map(drop)
     }
 
     /// Removes the register, and returns whether it still existed.
     async fn leave(&self, registers: &dyn RegisterStore) -> Result<bool, StoreError> {
-        Self::FAMILY.named::<Self>(registers, self.name()).delete(self.value()).await
+        self.family().named::<Self>(registers, self.name()).delete(self.value()).await
     }
 
-    /// Returns the first waiters whose names start with `prefix`, from the name `from` on. Removes damaged registers:
-    /// their runs join again at their last-resort check.
-    async fn read(
-        registers: &dyn RegisterStore,
-        prefix: &str,
-        from: &str,
-        limit: u32,
-    ) -> Result<Vec<Self>, StoreError> {
-        let mut entries = registers.registers_from(from, limit).await?;
-        entries.retain(|(name, _)| name.starts_with(prefix));
+    /// Returns the places in these registers. Removes damaged ones: their runs join again at their last-resort check.
+    async fn decode(registers: &dyn RegisterStore, entries: Vec<(String, String)>) -> Result<Vec<Self>, StoreError> {
         // `leave` computes the name and the text from the value, so it could never remove a place in which they differ.
         let is_valid = |place: &Listed<Self>| place.value.name() == place.name && place.value.value() == place.text;
-        let places = Self::FAMILY.decode_valid(registers, entries, is_valid).await?;
+        // All families of places treat damage alike.
+        let places = LIMIT_QUEUE.decode_valid(registers, entries, is_valid).await?;
         Ok(places.into_iter().map(|place| place.value).collect())
     }
-}
-
-pub(crate) async fn rows_of(store: &dyn Store, runs: Vec<RunId>) -> Result<RunMap<RunRow>, StoreError> {
-    let rows = if runs.is_empty() { Vec::new() } else { store.runs_by_id(runs).await? };
-    Ok(rows.into_iter().map(|row| (row.run, row)).collect())
-}
-
-/// Returns the waiters whose runs have not been leased since they joined the queue, and removes the others from it.
-pub(crate) async fn still_waiting<P: QueuePlace>(
-    store: &dyn Store,
-    registers: &dyn RegisterStore,
-    waiters: Vec<P>,
-) -> Result<Vec<(P, RunRow)>, StoreError> {
-    let rows = rows_of(store, waiters.iter().map(|waiter| waiter.lease().0).collect()).await?;
-    let mut waiting = Vec::new();
-    let mut void = Vec::new();
-    for waiter in waiters {
-        let (run, fence) = waiter.lease();
-        match rows.get(&run).filter(|row| row.fence == fence && !row.state.is_terminal()) {
-            Some(row) => waiting.push((waiter, row.clone())),
-            None => void.push(waiter),
-        }
-    }
-    try_join_all(void.iter().map(|waiter| waiter.leave(registers)).collect()).await?;
-    Ok(waiting)
 }

@@ -19,6 +19,7 @@ use super::unsent::Unsent;
 use super::vitals::Vitals;
 use crate::encoding::Encoding;
 use crate::key_forms::{WorkerForms, WriteAhead};
+use crate::logging::RecentWarnings;
 use crate::storage::progress::ProgressRegisters;
 use crate::storage::writer::Writer;
 use crate::sync::Mutex;
@@ -89,6 +90,7 @@ pub(crate) struct Shared {
     pub(crate) write_ahead: WriteAhead,
     pub(crate) progress: Arc<ProgressRegisters>,
     pub(crate) vitals: Vitals,
+    pub(crate) warnings: RecentWarnings,
 }
 
 /// A recent copy of the store's list of paused sagas, whose runs a worker must not take.

@@ -3,6 +3,7 @@
 //! In a *direct claim*, a worker leases the runs that a write starts or sends a message to in that write's own commit,
 //! instead of finding them at its next poll.
 
+use crate::logging::RecentWarnings;
 use saga_store::backend::{Operation, Outcome};
 use saga_store::group_commit::{CommitQueue, Committer, Grouping};
 use saga_store::{Delivery, DirectClaim, Extras, Refused, RegisterChange, Store, StoreError, Write, Written};
@@ -82,12 +83,19 @@ pub(crate) struct Writer {
     /// The runtime that commits run on. The task that submitted a write may be dropped before its commit ends.
     runtime: Handle,
     claimant: Arc<OnceLock<Weak<dyn Claimant>>>,
+    warnings: Arc<RecentWarnings>,
 }
 
 impl Writer {
     /// Creates a writer whose commits run on the current runtime.
     pub(crate) fn start(store: Arc<dyn Store>) -> Writer {
-        Writer { store, queue: CommitQueue::new(GROUPING), runtime: Handle::current(), claimant: Arc::default() }
+        Writer {
+            store,
+            queue: CommitQueue::new(GROUPING),
+            runtime: Handle::current(),
+            claimant: Arc::default(),
+            warnings: Arc::default(),
+        }
     }
 
     /// Returns the runtime on which the engine or the client was created.
@@ -129,7 +137,7 @@ impl Writer {
         let operation = Operation::with_extras(write, Extras { claim: direct, register });
         let (sender, result) = oneshot::channel();
         if let Some(committer) = self.queue.push((operation, Reply { sender, claim }), 1) {
-            self.runtime.spawn(commit_all(Arc::clone(&self.store), committer));
+            self.runtime.spawn(commit_all(Arc::clone(&self.store), Arc::clone(&self.warnings), committer));
         }
         async { result.await.map_err(|_| StoreError::Unavailable("the engine's writer has stopped".to_owned()))? }
     }
@@ -142,14 +150,14 @@ impl Writer {
 }
 
 /// Commits groups until the queue is empty.
-async fn commit_all(store: Arc<dyn Store>, first: Committer<Job>) {
+async fn commit_all(store: Arc<dyn Store>, warnings: Arc<RecentWarnings>, first: Committer<Job>) {
     let mut next = Some(first);
     while let Some(committer) = next {
         let (writes, replies): (Vec<Operation>, Vec<Reply>) = committer.group();
         // A run that is alone has no others to wait for, so it skips `gather` below.
         let is_single = writes.len() == 1;
         if !writes.is_empty() {
-            commit(&*store, writes, replies).await;
+            commit(&*store, &warnings, writes, replies).await;
         }
         if !is_single || committer.waiting() > 0 {
             gather(&committer).await;
@@ -188,7 +196,7 @@ async fn yield_to_ready_tasks() {
     yielding.await;
 }
 
-async fn commit(store: &dyn Store, writes: Vec<Operation>, replies: Vec<Reply>) {
+async fn commit(store: &dyn Store, warnings: &RecentWarnings, writes: Vec<Operation>, replies: Vec<Reply>) {
     metrics::counter!("saga_commits_total").increment(1);
     metrics::histogram!("saga_commit_writes").record(writes.len() as f64);
     let results = match store.operations() {
@@ -197,7 +205,7 @@ async fn commit(store: &dyn Store, writes: Vec<Operation>, replies: Vec<Reply>) 
     };
     let mut results = results.map(Vec::into_iter);
     if let Err(error) = &results {
-        warn!(%error, writes = replies.len(), "a commit failed");
+        warn_of_outage!(warnings, %error, writes = replies.len(), "a commit failed");
     }
     let missing_result = || StoreError::Unavailable("the commit failed before this write".to_owned());
     for reply in replies {

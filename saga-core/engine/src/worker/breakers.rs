@@ -5,14 +5,11 @@
 //! round, but only the one that stores the result sends the passes. If it dies in between, the next probe starts the
 //! breaker's recovery again.
 
-use crate::runtime::breakers::{BreakerWaiter, LocalBreaker};
-use crate::runtime::concurrent::try_join_all;
-use crate::runtime::queue_place::{QueuePlace, still_waiting};
-use crate::runtime::run_waker::RunWaker;
+use super::queues::{Division, Reader, release_removed, wake_all};
+use crate::runtime::breaker_waiters::BreakerWaiter;
+use crate::runtime::breakers::LocalBreaker;
 use crate::runtime::shared::Shared;
-use saga_model::decide::directive::Directive;
-use saga_model::outage::{Demand, Lane, MAX_PASSES, Outage, ROUND};
-use saga_model::payload::Payload;
+use saga_model::outage::{MAX_PASSES, Outage, ROUND};
 use saga_model::run::Timestamp;
 use saga_store::breakers::{self, OUTAGE_PREFIX, QUEUE_PREFIX, StoredBreaker, queue_prefix};
 use saga_store::{GaugeShare, RegisterStore, StoreError, registers};
@@ -37,7 +34,7 @@ pub(super) async fn breaker_loop(shared: Arc<Shared>, local: Arc<LocalBreaker>) 
     let mut was_open = false;
     loop {
         let next = exchange(&shared, registers, &local).await.unwrap_or_else(|error| {
-            warn!(breaker, %error, "could not read or write a circuit breaker; the worker tries again");
+            warn_of_outage!(shared.warnings, breaker, %error, "could not read or write a circuit breaker; the worker tries again");
             Some(shared.clock.now().plus(ROUND))
         });
         let outage = local.outage();
@@ -97,8 +94,7 @@ async fn exchange(
         Some(outage) if is_due(outage) => outage.max_passes(),
         Some(_) => 1,
     };
-    let cursor = stored.outage.as_ref().map(BreakerWaiter::cursor).unwrap_or_default();
-    let waiters = head(shared, registers, breaker.name, &cursor, count).await?;
+    let waiters = head(shared, registers, breaker.name, stored.outage.as_ref(), count).await?;
     let queue = Vec::from_iter(waiters.iter().map(|waiter| waiter.demand));
     // Distribute the passes. Record the tenant of a probe, so that the next probe goes to another one.
     let is_probe = stored.outage.as_ref().is_some_and(Outage::is_probing);
@@ -120,68 +116,32 @@ async fn exchange(
         None => Some(now.plus(ROUND)),
     };
     local.update(stored.outage, &observed);
-    wake(shared, registers, admitted, now).await?;
+    let mut messages = Vec::new();
+    for (waiter, calls) in &admitted {
+        messages.push((waiter, waiter.passes(*calls, now)));
+    }
+    wake_all(shared, registers, messages).await?;
     Ok(next)
 }
 
-/// Returns `count` waiters of each lane that can use a pass. Starts at `cursor`, and wraps around.
+/// Returns `count` waiters of each lane that can use a pass.
 async fn head(
     shared: &Shared,
     registers: &dyn RegisterStore,
     breaker: &str,
-    cursor: &str,
+    outage: Option<&Outage>,
     count: u32,
 ) -> Result<Vec<BreakerWaiter>, StoreError> {
     let mut head = Vec::new();
     if !registers::any_with_prefix(registers, &queue_prefix(breaker)).await? {
         return Ok(head);
     }
-    for prefix in Lane::ALL.map(|lane| BreakerWaiter::prefix(breaker, lane)) {
-        let wanted = head.len() + count as usize;
-        let first = format!("{prefix}{cursor}");
-        let mut limit = count;
-        // A stack of the ranges of names that are still to be read, each with its start and its end.
-        let mut ranges = Vec::new();
-        if !cursor.is_empty() {
-            ranges.push((prefix.clone(), Some(&first)));
-        }
-        ranges.push((first.clone(), None));
-        while head.len() < wanted
-            && let Some((start, end)) = ranges.pop()
-        {
-            let mut page = BreakerWaiter::read(registers, &prefix, &start, limit).await?;
-            page.retain(|waiter| end.is_none_or(|end| waiter.name() < *end));
-            let Some(last) = page.last() else { continue };
-            // The appended space makes the next page start just after the last name.
-            ranges.push((last.name() + " ", end));
-            limit = (limit * 4).min(MAX_PASSES);
-            let mut paused = Vec::new();
-            for (waiter, row) in still_waiting(&*shared.store, registers, page).await? {
-                // A paused saga's run cannot use a pass. It joins the queue again when the saga is resumed.
-                if shared.paused.has(&row.definition) { paused.push((waiter, 0)) } else { head.push(waiter) }
-            }
-            wake(shared, registers, paused, shared.clock.now()).await?;
-        }
+    let mut reader = Reader::new(shared, registers);
+    for lane in BreakerWaiter::lanes(breaker, outage) {
+        let waiters = reader.head::<BreakerWaiter>(&lane, count as usize, Division::InTurn).await?.waiters;
+        head.extend(waiters.into_iter().map(|(waiter, _)| waiter));
     }
     Ok(head)
-}
-
-/// Sends each run its number of passes, and only then removes it from the queue.
-async fn wake(
-    shared: &Shared,
-    registers: &dyn RegisterStore,
-    waiters: Vec<(BreakerWaiter, u32)>,
-    issued: Timestamp,
-) -> Result<(), StoreError> {
-    let waker = &RunWaker::of(shared);
-    let wake = |(waiter, calls): (BreakerWaiter, u32)| async move {
-        let passes = Demand { calls, ..waiter.demand };
-        let directive = Directive::PassBreaker { breaker: waiter.breaker.clone(), passes, issued };
-        let id = format!("typed_sagas::breaker {}", Payload::from_bytes(waiter.name().into_bytes()).digest());
-        waker.wake_once(waiter.run, directive, id).await?;
-        waiter.leave(registers).await
-    };
-    try_join_all(waiters.into_iter().map(wake).collect()).await.map(drop)
 }
 
 /// Closes the breakers that a deploy has removed or renamed, and wakes their runs.
@@ -203,8 +163,7 @@ pub(super) async fn sweep(shared: &Shared) -> Result<(), StoreError> {
         }
         stored.outage = None;
         stored.save(registers).await?;
-        let waiters = head(shared, registers, &name, "", MAX_PASSES).await?;
-        wake(shared, registers, waiters.into_iter().map(|waiter| (waiter, 0)).collect(), shared.clock.now()).await?;
+        release_removed::<BreakerWaiter>(shared, registers, BreakerWaiter::lanes(&name, None)).await?;
     }
     Ok(())
 }

@@ -229,7 +229,7 @@ impl<'a> Claims<'a> {
         shared.vitals.observe(Request::Claim, &claimed);
         let claimed = claimed.unwrap_or_else(|error| {
             shared.losses.note_outage();
-            warn!(%error, "could not claim runs; the worker tries again");
+            warn_of_outage!(shared.warnings, %error, "could not claim runs; the worker tries again");
             Vec::new()
         });
         self.is_behind = claimed.iter().any(|claimed| claimed.due.plus(MAX_DELAY) < claimed.at);

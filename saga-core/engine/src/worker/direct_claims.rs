@@ -45,9 +45,13 @@ impl Claimant for Worker {
 }
 
 impl Worker {
-    /// Returns the runs that the write starts or sends a message to, if this worker can resume them without a read.
+    /// Returns the runs that the write starts or sends a message to, if this worker can resume them without a read, or
+    /// must not leave them to the claim loop.
     fn recipients_in_memory(&self, write: &Write) -> Vec<RunId> {
-        let resident = |run| if self.shared.leases.has(run) || self.parked.has(run) { Some(run) } else { None };
+        let resident = |run| {
+            let is_in_memory = self.shared.leases.has(run) || self.parked.has(run);
+            if is_in_memory || self.shared.limits.must_pass_backlog(run) { Some(run) } else { None }
+        };
         let recipient = |related: &RelatedWrite| match related {
             RelatedWrite::Begin(new) => self.shared.registry.get(&new.definition).map(|_| new.run),
             RelatedWrite::Tell(post) => resident(post.run),
@@ -65,6 +69,8 @@ impl Worker {
     fn inherits_slot(&self, write: &Write) -> bool {
         let releasing = match write {
             Write::Append(append) if append.then != LeaseAction::Keep => append.run,
+            // The recipient gets the slot of a run that is on its way to a stored queue.
+            Write::Post(post) if self.shared.limits.must_pass_backlog(post.run) => return true,
             // The recipient needs a new lease only if it releases its current one first.
             Write::Post(post) => post.run,
             _ => return false,

@@ -14,6 +14,7 @@ pub(crate) mod notifier;
 pub(crate) mod notify;
 mod owners;
 mod parked;
+mod queues;
 mod renew;
 mod resume;
 mod supervision;

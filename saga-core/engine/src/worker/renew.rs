@@ -4,6 +4,7 @@
 //! (see `runtime/paused_time.rs`), and is unrelated to paused sagas.
 
 use super::with_lease_timeout;
+use crate::runtime::concurrent::try_join_all;
 use crate::runtime::shared::Shared;
 use crate::runtime::vitals::Request;
 use crate::storage::codec::{self, LoadError};
@@ -16,6 +17,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 /// The name of the task in health reports.
@@ -26,6 +28,25 @@ const RETRY: Duration = Duration::from_millis(500);
 
 /// The interval at which the gauges are updated. A worker stays awake for two of them before it becomes idle.
 const MIN_QUIET: Duration = Duration::from_secs(30);
+
+/// The most unheld leases that are released at once. Each needs a read of its journal.
+const RELEASED_AT_ONCE: usize = 8;
+
+/// Work that has its own task, so that it never delays a renewal.
+///
+/// The store is slow, and the task is still waiting at the next renewal. A second one would only make the store slower.
+#[derive(Default)]
+struct Chore(Option<JoinHandle<()>>);
+
+impl Chore {
+    fn is_running(&self) -> bool {
+        self.0.as_ref().is_some_and(|task| !task.is_finished())
+    }
+
+    fn start(&mut self, work: impl Future<Output = ()> + Send + 'static) {
+        self.0 = Some(tokio::spawn(work));
+    }
+}
 
 /// Renews the leases. If that takes more than half a lease, the worker stops taking runs.
 async fn renew(shared: &Shared) -> Result<Vec<Lease>, StoreError> {
@@ -43,7 +64,8 @@ async fn renew(shared: &Shared) -> Result<Vec<Lease>, StoreError> {
 /// Renews all leases periodically, until a stop is requested and no lease is left.
 pub(crate) async fn renew_loop(shared: Arc<Shared>) {
     let mut unheld_before = BTreeSet::new();
-    let mut warned_at = None::<Instant>;
+    let mut release = Chore::default();
+    let mut report = Chore::default();
     loop {
         let requested_at = Instant::now();
         shared.vitals.beat(TASK);
@@ -59,18 +81,16 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
                 shared.leases.renewed(&leases, requested_at, shared.settings.lease);
                 // A run that was just taken has no driver yet, so release only leases that two renewals find unheld.
                 let unheld = shared.leases.unheld(&leases);
-                for (run, fence) in unheld.intersection(&unheld_before) {
-                    tokio::spawn(release_unheld(shared.clone(), *run, *fence));
+                let abandoned = Vec::from_iter(unheld.intersection(&unheld_before).copied());
+                if !abandoned.is_empty() && !release.is_running() {
+                    release.start(release_all(shared.clone(), abandoned));
                 }
                 unheld_before = unheld;
             }
             // The leases expire by themselves, which stops their drivers.
             Err(error) => {
                 shared.renews.store(false, Ordering::Release);
-                if warned_at.is_none_or(|at| at.elapsed() >= shared.settings.renew) {
-                    warned_at = Some(Instant::now());
-                    warn!(%error, "could not renew the leases; the worker claims no more runs until it can");
-                }
+                warn_of_outage!(shared.warnings, %error, "could not renew the leases; the worker claims no more runs until it can");
             }
         }
         if shared.is_stopping() && shared.leases.count() == 0 {
@@ -79,9 +99,10 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
         if !shared.profile.polls_store {
             wait_in_simulation(&shared, &unheld_before).await;
         } else if shared.can_renew() {
-            if let Some(claims) = shared.claims.changed_figures() {
-                // Spawned, so that statistics never delay a renewal.
-                tokio::spawn(report_claims(shared.clone(), claims));
+            if !report.is_running()
+                && let Some(claims) = shared.claims.changed_figures()
+            {
+                report.start(report_claims(shared.clone(), claims));
             }
             shared.vitals.timed(read_paused(&shared)).await;
             wait_for_next_renewal(&shared).await;
@@ -151,8 +172,8 @@ pub(crate) async fn read_paused(shared: &Shared) {
                 shared.due.notify_one();
             }
         }
-        Ok(Err(error)) => warn!(%error, "could not read which sagas are paused"),
-        Err(_) => warn!("could not read which sagas are paused: the store does not answer"),
+        Ok(Err(error)) => warn_of_outage!(shared.warnings, %error, "could not read which sagas are paused"),
+        Err(_) => warn_of_outage!(shared.warnings, "could not read which sagas are paused: the store does not answer"),
     }
 }
 
@@ -163,16 +184,34 @@ async fn report_claims(shared: Arc<Shared>, claims: ClaimFigures) {
     }
 }
 
-/// Releases a lease whose driver gave up while the store was unavailable. It would otherwise be renewed forever along
-/// with the others.
-async fn release_unheld(shared: Arc<Shared>, id: RunId, fence: u64) {
+/// Releases the leases whose drivers gave up while the store was unavailable. They would otherwise be renewed forever
+/// along with the others.
+async fn release_all(shared: Arc<Shared>, leases: Vec<(RunId, u64)>) {
+    for batch in leases.chunks(RELEASED_AT_ONCE) {
+        let mut releases = Vec::new();
+        for (run, fence) in batch {
+            // Without the timeout, one request that is never answered would prevent all later releases.
+            releases.push(with_lease_timeout(&shared, release_unheld(&shared, *run, *fence)));
+        }
+        if let Err(error) = try_join_all(releases).await {
+            warn_of_outage!(shared.warnings, %error, "could not release a lease; the worker tries again");
+        }
+    }
+}
+
+async fn release_unheld(shared: &Shared, id: RunId, fence: u64) -> Result<(), StoreError> {
     let run = match codec::load(&*shared.store, &shared.encoding, id).await {
         Ok(run) => run,
-        Err(LoadError::Store(error)) => {
-            return warn!(run = %id, %error, "could not release a lease; the worker tries again");
+        Err(LoadError::Store(error)) => return Err(error),
+        Err(broken) => {
+            shared.quarantine(id, Some(fence), Reason::JournalBroken, broken.to_string()).await;
+            return Ok(());
         }
-        Err(broken) => return shared.quarantine(id, Some(fence), Reason::JournalBroken, broken.to_string()).await,
     };
+    // The answer to a claim was very late, so the run has got its driver after all.
+    if shared.leases.has(id) {
+        return Ok(());
+    }
     let append = Append {
         run: id,
         fence,
@@ -185,11 +224,9 @@ async fn release_unheld(shared: Arc<Shared>, id: RunId, fence: u64) {
         relatives: Vec::new(),
         then: LeaseAction::Release(Due::Now),
     };
-    match shared.writer.write(Write::Append(append)).await {
-        Ok(Ok(_)) => shared.due.notify_one(),
-        Ok(Err(refused)) => {
-            debug!(run = %id, %refused, "did not release a lease: another worker has the run")
-        }
-        Err(error) => warn!(run = %id, %error, "could not release a lease; the worker tries again"),
+    match shared.writer.write(Write::Append(append)).await? {
+        Ok(_) => shared.due.notify_one(),
+        Err(refused) => debug!(run = %id, %refused, "did not release a lease: another worker has the run"),
     }
+    Ok(())
 }

@@ -178,7 +178,7 @@ async fn load(Worker { shared, parked }: &Worker, run: LeasedRun) -> Option<(Box
             let loaded = loading.await;
             if let Err(LoadError::Store(error)) = &loaded {
                 count_store_error("read");
-                warn!(run = %row.run, %error, "could not read the run; releasing its lease");
+                warn_of_outage!(shared.warnings, run = %row.run, %error, "could not read the run; releasing its lease");
                 return None;
             }
             loaded.map_err(|error| (Reason::JournalBroken, error.to_string()))

@@ -8,6 +8,7 @@
 //! An unwind or a review affects the whole run, so neither starts while an attempt is in flight. In a saga with races,
 //! the body also gets a turn before the steps and before their retries: see `races`.
 
+use crate::decide::attempts::start::starts_in_order;
 use crate::decide::calls::{children, declarations, new_calls, races, requests, waits};
 use crate::decide::inputs::permits;
 use crate::decide::steps::open_step::open_step;
@@ -144,17 +145,22 @@ fn decide_steps_and_undos(at: &Situation<'_>) -> Result<Branches, Next> {
 /// an attempt in flight.
 ///
 /// A run may wait for 10,000 children, and deciding each of them every time would be slow. Only the first that has
-/// reported is needed, and the first of each saga: the others would be decided in the same way, and come later.
+/// reported is needed, and the first of each saga: the others would be decided in the same way, and come later. The
+/// same holds for the queued calls of a step, if they start in order.
 pub(super) fn steps_to_decide<'a>(at: &Situation<'a>) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
     let run = at.run;
-    let mut calls = run.idle_steps().to_vec();
+    let mut calls = run.unqueued_idle_steps().to_vec();
+    for (name, queued) in run.queued_steps() {
+        let needed = if starts_in_order(at, name) { 1 } else { queued.len() };
+        calls.extend(queued.iter().take(needed));
+    }
     let waits_for_children = run.first_awaited_children().next().is_some();
     if waits_for_children {
         calls.extend(run.first_awaited_children());
         calls.extend(children::open_with_report(at).find(|call| !run.has_lost(*call)));
-        calls.sort_unstable();
-        calls.dedup();
     }
+    calls.sort_unstable();
+    calls.dedup();
     calls.into_iter().filter_map(move |call| Some((call, run.step(call)?)))
 }
 

@@ -20,6 +20,7 @@
 //! | `reviews` | what a review shows, and which actions it offers |
 //! | `undo` | when an undo is sent, retried or reviewed |
 //! | `attempts` | what an attempt waits for, and how its end is recorded |
+//! | `long_waits` | when a wait for another run opens a review, and when the run closes it |
 //! | `values` | whether this worker can use the values that other code has stored |
 //! | `inputs` | nothing: it has the types of a [`Situation`]'s parts |
 //!
@@ -44,6 +45,7 @@ mod gates;
 mod inbox;
 mod inputs;
 mod journal_limit;
+pub mod long_waits;
 mod preview;
 mod recovery;
 mod reviews;
@@ -68,12 +70,14 @@ pub use attempts::takeover::EARLY_TAKEOVERS;
 pub use attempts::{breakers, once};
 pub use calls::children::{child_effects, recaller};
 pub use calls::requests::{check_open_call, recorded_answer};
+pub use gates::key_review_time;
 pub use inbox::late_items::{LateItem, survive_late_item};
 pub use inbox::requested_review::retrying_calls;
 pub use inbox::review_decisions::left;
 pub use inbox::{effect_reports, rewind};
 pub use inputs::command::{ChildEffect, Command, Item};
 pub use inputs::directive;
+pub use inputs::key_stall::{KeyStall, KeyWait};
 pub use inputs::pending::PendingRequests;
 pub use inputs::permits::{Blocker, LimitedCall, Permits};
 pub use inputs::reports::ChildReports;
@@ -133,8 +137,12 @@ fn respond(at: &Situation<'_>) -> Option<Next> {
         return from_inbox;
     }
 
-    // A review stops the whole run. A person settles it through the inbox, or else a lost signal that is sent again.
+    // A review stops the whole run. A person settles it through the inbox, unless its cause goes first: a wait for
+    // another run ends, or a lost signal is sent again.
     if run.open_review().is_some() {
+        if let Some(next) = long_waits::resume(at) {
+            return Some(next);
+        }
         return Some(recovery::resume(at).unwrap_or(Next::Suspend { until: None }));
     }
     if let Some(next) = requested_review::next(at) {

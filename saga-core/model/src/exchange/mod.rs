@@ -378,9 +378,9 @@ impl Exchange {
         })
     }
 
-    /// Records that the next calls belong to a fan-out with this many items.
-    pub fn note_fan_out(&self, items: usize) {
-        self.with_state(|state| state.fan_outs.add(CallNumber(state.next), items as u64));
+    /// Records that the next calls belong to a fan-out with this many items. `bound` is its `at most`.
+    pub fn note_fan_out(&self, items: usize, bound: Option<usize>) {
+        self.with_state(|state| state.fan_outs.add(CallNumber(state.next), items as u64, bound));
     }
 
     /// Returns the fan-outs that the body has reached.

@@ -40,7 +40,7 @@ pub fn entry(entry: &Entry) -> String {
         Entry::StartDelayed { delay: Delay::Until(until) } => format!("the start is delayed until {until}"),
         Entry::StepIntended { child: Some(child), .. } => format!("a child begins: run {child}"),
         Entry::StepIntended { .. } => format!("is sent for the first time{}", worker_suffix(entry)),
-        Entry::StepQueued { .. } => "is not sent yet: it waits at its limit or breaker, or for its claim".to_owned(),
+        Entry::StepQueued { .. } => "is not sent yet: it waits at a limit or a breaker, or for its claim".to_owned(),
         Entry::BreakerAwaited(hold) => format!("{} waits: {}", phase_text(hold.phase), hold.report.message),
         Entry::BreakerPassed(_) => "may pass its circuit breaker".to_owned(),
         Entry::AttemptStarted { phase, attempt, .. } => {

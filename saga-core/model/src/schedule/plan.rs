@@ -233,6 +233,17 @@ impl Plan {
         self.declared.cron.times_after(self.cursor()).take_while(|time| time.instant() <= self.declared.until)
     }
 
+    /// Returns the last time after `instant` that counts as skipped, started or queued already.
+    ///
+    /// The clock is a month ahead for a moment, and the schedule handles that month at once. After the clock has been
+    /// set back, the times of that month get no run when they really come.
+    pub fn last_handled_after(&self, instant: Timestamp) -> Option<ScheduledTime> {
+        let after = instant.max(self.declared.from.minus(MICROSECOND));
+        let until = self.seen_until.min(self.declared.until);
+        let (_, last) = self.declared.cron.calendar().ok()?.between(after, until)?;
+        Some(last)
+    }
+
     /// Returns the due times that wait for a run, in the order in which they will start.
     pub fn backlog(&self) -> impl Iterator<Item = ScheduledTime> {
         self.requested.iter().copied().chain(self.backlog.iter().flat_map(Period::times))

@@ -15,7 +15,7 @@ wrap_store!(
         trait_default("it does not reveal the whole store"):
             operations, registers, deduplication, changed, news, last_entries, has_removed_runs, server_identity,
             shards, shard_of_tenant;
-        trait_default("only a worker asks"): takes_over_early, has_one_writer, transaction_warning;
+        trait_default("only a worker asks"): takes_over_early, has_one_writer, transaction_warning, is_review_taken;
     )]
     impl Store for LimitedStore {
         fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {

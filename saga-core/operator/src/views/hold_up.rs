@@ -7,7 +7,7 @@ use saga_engine::storage::codec;
 use saga_engine::{ClientError, Status};
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
-use saga_model::schedule::Overlap;
+use saga_model::schedule::{Overlap, ScheduledTime};
 use saga_store::RunRow;
 use serde::Serialize;
 use std::collections::VecDeque;
@@ -37,6 +37,18 @@ pub struct HoldUp {
     pub reason: String,
     /// Whether a person should look at it. This is `false` while the schedule merely works through its backlog.
     pub needs_attention: bool,
+}
+
+impl HoldUp {
+    /// The advice names a new name, because a run's key is the name and the time. Under the old name, the keys of the
+    /// early runs would keep the schedule silent.
+    fn by_wrong_clock(last: ScheduledTime) -> HoldUp {
+        let reason = format!(
+            "the store's clock was ahead, or is behind now: the times up to {last} were run or skipped early. If the \
+             clock is right and they must run again, delete the schedule and declare it under a new name"
+        );
+        HoldUp { run: None, reason, needs_attention: true }
+    }
 }
 
 impl fmt::Display for HoldUp {
@@ -82,7 +94,11 @@ impl Operator {
         // A paused or stuck schedule already says why it starts nothing.
         let is_active = status.paused.is_none() && status.problem.is_none();
         let expects_runs = status.backlog > 0 || !status.next.is_empty();
-        let held_up = if is_active && expects_runs { self.hold_up(&status).await? } else { None };
+        let held_up = match status.silent_until {
+            Some(last) if is_active => Some(HoldUp::by_wrong_clock(last)),
+            None if is_active && expects_runs => self.hold_up(&status).await?,
+            _ => None,
+        };
         Ok(ScheduleView { status, held_up })
     }
 

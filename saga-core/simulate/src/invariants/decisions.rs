@@ -11,8 +11,8 @@ pub(super) async fn check_changes_something(context: &Context, run: &Run, commit
     if !commit.has("review_opened") || !is_same(settled, opened) {
         return None;
     }
-    // The review says that another run holds the exclusive key, and tells the operator to end that run first. A retry
-    // does apply for the exclusive key again, although it fails while the holder is open.
+    // The review says that another run holds the exclusive key, which has to end first. A retry does apply for the
+    // exclusive key again, although it fails while the holder is open.
     if Code::of(&opened.last) == Some(Code::KeyHeld) {
         return None;
     }

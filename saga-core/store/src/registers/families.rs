@@ -22,11 +22,18 @@ pub const LIMIT: Family = family("limit ", Format::JsonInFieldOrder, IfUnreadabl
 /// It is deleted like a [`LIMIT`], and by the limits' sweep once nothing in it counts any more.
 pub const LIMIT_KEY: Family = family("limit-key ", Format::JsonInFieldOrder, IfUnreadable::Default);
 
-/// `limit-queue LENGTH LIMIT LIMIT_KEY RANK ..`: a suspended run's place in the queue of a limit.
+/// `limit-queue LENGTH LIMIT LIMIT_KEY RANK ..`: a suspended run's place in the queue of a limit, if it has no
+/// tenant or release 0.1.3 has queued it.
 ///
 /// A worker deletes it when it wakes the run, or finds that the run has been leased since. A run that loses its place
 /// joins again at its last-resort check.
 pub const LIMIT_QUEUE: Family = family("limit-queue ", Format::Json, IfUnreadable::Delete);
+
+/// `limit-queue-tenant LENGTH LIMIT LIMIT_KEY RANK TENANT ..`: the place of a run with a tenant.
+///
+/// It is deleted like a place in a [`LIMIT_QUEUE`]. It cannot be in that family, where release 0.1.3 would delete it as
+/// damaged.
+pub const LIMIT_TENANT_QUEUE: Family = family("limit-queue-tenant ", Format::Json, IfUnreadable::Delete);
 
 /// `breaker BREAKER`: the outage of a circuit breaker that is not closed.
 ///
@@ -167,6 +174,7 @@ pub const ALL: &[Family] = &[
     LIMIT,
     LIMIT_KEY,
     LIMIT_QUEUE,
+    LIMIT_TENANT_QUEUE,
     BREAKER,
     BREAKER_QUEUE,
     EXCLUSIVE_KEY,

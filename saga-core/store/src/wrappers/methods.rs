@@ -41,6 +41,7 @@ macro_rules! for_each_store_method {
             query_runs(query: RunQuery, page: Page) -> StoreFuture<'_, Vec<RunRow>>;
             reviews(only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>>;
             ended_reviews(reviews: Vec<(RunId, u32, Timestamp)>) -> StoreFuture<'_, Vec<(RunId, u32, Timestamp)>>;
+            is_review_taken(run: RunId, review: u32) -> StoreFuture<'_, bool>;
             notices(wait: Duration, limit: u32) -> StoreFuture<'_, Vec<Notice>>;
             notified(notice: &Notice) -> StoreFuture<'_, ()>;
             remind(notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()>;

@@ -170,3 +170,50 @@ pub async fn dunning(cx: &mut Saga, is_last: bool) -> Result<(), PlainFailure> {
 fn children_of_each_turn_get_their_permit_at_a_low_priority() {
     assert_simulated(&explore(|| dunning(false)).child::<installment>().everything().faults(0).prove(), &["compete"]);
 }
+
+#[saga(version = 1, owner = "payments", exclusive(account))]
+pub async fn slow_deposit(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure> {
+    sleep(cx, hours(5)).await;
+    Ok(account)
+}
+
+#[saga(version = 1, owner = "payments")]
+pub async fn slow_payroll(cx: &mut Saga) -> Result<(), PlainFailure> {
+    all!(cx, account in [7, 7] => { Ok(child(cx, slow_deposit(account)).await?) }).await?;
+    Ok(())
+}
+
+#[test]
+fn the_review_of_a_long_wait_for_a_key_closes_by_itself() {
+    let simulation = explore(slow_payroll).environment(World::clone).child::<slow_deposit>().faults(1);
+    let (_, ends) = observe(simulation, |end| {
+        let was_reviewed = end.children.iter().any(|child| !child.run.reviews.is_empty());
+        Some((was_reviewed, end.needs_person()))
+    });
+    assert!(ends.contains(&(true, false)) && !ends.contains(&(true, true)), "{ends:?}");
+}
+
+#[saga(version = 1, owner = "payments", exclusive(account))]
+pub async fn move_to(cx: &mut Saga, account: u32, to: u32) -> Result<u32, PlainFailure> {
+    sleep(cx, seconds(1)).await;
+    child(cx, deposit(to)).await?;
+    Ok(account)
+}
+
+#[saga(version = 1, owner = "payments")]
+pub async fn opposite_moves(cx: &mut Saga) -> Result<(), PlainFailure> {
+    start_detached(cx, move_to(1, 2)).await;
+    start_detached(cx, move_to(2, 1)).await;
+    Ok(())
+}
+
+#[test]
+fn a_deadlock_ends_in_a_review_that_shows_it() {
+    let simulation = explore(opposite_moves).environment(World::clone).child::<move_to>().child::<deposit>();
+    let (_, ends) = observe(simulation.faults(0), |end| {
+        let mut reviews = end.children.iter().flat_map(|child| &child.run.reviews);
+        let shows_cycle = reviews.any(|review| review.last.message.starts_with("deadlock"));
+        Some((shows_cycle, end.needs_person()))
+    });
+    assert!(ends.contains(&(true, true)), "{ends:?}");
+}

@@ -4,8 +4,8 @@ use super::*;
 use crate::sampling::sampled;
 use saga_core::journal::Reason;
 use saga_core::simulate::explore;
-use saga_core::time::hours;
-use saga_core::{Breaker, Limit, continue_as_new, join};
+use saga_core::time::{hours, minutes};
+use saga_core::{Breaker, Defaults, Limit, continue_as_new, join, sleep};
 
 const BANK: Breaker = Breaker::named("bank").failure_threshold(2);
 const LINE: Limit = Limit::named("line").max_concurrent(1);
@@ -120,6 +120,30 @@ fn review_follows_a_probe_after_a_pause_in_the_child_of_a_later_turn() {
     let simulation = simulation.everything().events(2).faults(0);
     let (summary, seen) = observe(simulation, move |end| end.children.iter().find_map(has_probed));
     assert_eq!(seen, [true].into(), "{summary}");
+}
+
+#[step(compensable(undo = undo_nothing), idempotent, breaker = BANK, timeout = "5s", total_timeout = "20s")]
+pub async fn quick_debit(_cx: &StepCx) -> Result<u64, PlainFailure> {
+    Ok(1)
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn with_fallback(cx: &mut Saga) -> Result<(), PlainFailure> {
+    signal::<Packed>(cx).forever().await;
+    sleep(cx, minutes(1)).await;
+    if quick_debit(cx).await.is_err() {
+        reserve(cx).await?;
+    }
+    Ok(())
+}
+
+#[test]
+fn total_timeout_fails_a_step_that_a_window_has_kept_unsent() {
+    let simulation =
+        explore(with_fallback).environment(World::clone).defaults(Defaults::V1).signal(Packed).everything().faults(0);
+    let attempts = |end: &End| Some(Vec::from_iter(end.run.steps().map(|(_, step)| step.forward.started)));
+    let (summary, seen) = observe(simulation, attempts);
+    assert!(seen.contains(&vec![0, 1]), "{seen:?}: {summary}");
 }
 
 #[test]

@@ -38,6 +38,11 @@ pub trait Interceptor: Send + Sync + 'static {
         false
     }
 
+    /// Runs before each read of registers, which [`Interceptor::request`] does not see.
+    fn register_read(&self) -> StoreFuture<'_, ()> {
+        Box::pin(std::future::ready(Ok(())))
+    }
+
     /// Performs a compare-and-swap on a register.
     fn swap<'a>(
         &'a self,
@@ -112,7 +117,7 @@ wrap_store!(
             now, transaction_warning, begin_again, claim, inbox, ended, has_removed_runs, recent_open_runs,
             last_entries, runs_matching, list, query_runs, reviews, ended_reviews, notices, quarantine, sweep,
             quarantined, descriptions, describe, paused, workers, server_identity, trouble, open_runs, health,
-            renew, notified, remind, enroll, leave, report, described;
+            renew, notified, remind, enroll, leave, report, described, is_review_taken;
         forward(store):
             changed, news, schedules, key_registers, takes_over_early, has_one_writer, deduplication, shards,
             shard_of_tenant;
@@ -183,7 +188,11 @@ impl<O: Send + Sync + 'static> OperationStore for InterceptedStore<O> {
 impl<O: Send + Sync + 'static> RegisterStore for InterceptedStore<O> {
     fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
         let Some(registers) = self.store.registers() else { return Box::pin(async { unavailable() }) };
-        registers.registers_from(from, limit)
+        let from = from.to_owned();
+        Box::pin(async move {
+            self.interceptor.register_read().await?;
+            registers.registers_from(&from, limit).await
+        })
     }
 
     fn swap_register(&self, name: &str, expected: Option<String>, value: Option<String>) -> StoreFuture<'_, bool> {

@@ -63,17 +63,18 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "permit_wakeup_lost",
         saga: "queued",
         breaks: "a run leaves a limit's stored queue without being woken",
-        file: "saga-core/engine/src/worker/limits/stored_queue.rs",
-        right: "waker.wake_once(waiter.run, Directive::PermitGranted, id).await?;",
-        wrong: "if !MUTANT {\n        waker.wake_once(waiter.run, Directive::PermitGranted, id).await?;\n    }",
+        file: "saga-core/engine/src/worker/queues.rs",
+        right: "waker.wake_once(waiter.lease().0, directive, waiter.wakeup_id()).await?;",
+        wrong: "if !MUTANT {\n        waker.wake_once(waiter.lease().0, directive, waiter.wakeup_id()).await?;\n    }",
     },
     Mutant {
         name: "breaker_wakeup_lost",
         saga: "converted",
         breaks: "a run leaves the queue of a circuit breaker without being woken",
         file: "saga-core/engine/src/worker/breakers.rs",
-        right: "waker.wake_once(waiter.run, directive, id).await?;",
-        wrong: "if !MUTANT {\n            waker.wake_once(waiter.run, directive, id).await?;\n        }",
+        right: "messages.push((waiter, waiter.passes(*calls, now)));",
+        wrong: "if MUTANT {\n            crate::runtime::queue_place::QueuePlace::leave(waiter, registers).await?;\n            \
+                continue;\n        }\n        messages.push((waiter, waiter.passes(*calls, now)));",
     },
     Mutant {
         name: "breaker_ignored",

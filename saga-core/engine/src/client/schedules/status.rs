@@ -11,6 +11,9 @@ use std::time::Duration;
 /// A schedule that has been due for this long is assumed to have no worker.
 pub const OVERDUE: Duration = Duration::from_secs(60);
 
+/// A schedule may be this far ahead of the clock, as after a small correction, or if the clock was read first.
+const CLOCK_TOLERANCE: Duration = Duration::from_secs(60);
+
 /// The state of a schedule.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
@@ -41,6 +44,10 @@ pub struct ScheduleStatus {
     pub skipped: Option<String>,
     /// The problem that prevents the schedule from starting runs, if any.
     pub problem: Option<String>,
+    /// The last future occurrence that was handled early, while the store's clock was ahead.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub silent_until: Option<ScheduledTime>,
 }
 
 impl ScheduleStatus {
@@ -63,6 +70,7 @@ impl ScheduleStatus {
         let next = plan.upcoming().take(5).collect();
         let backlog = plan.backlog().take(Self::LONGEST_COUNT).count();
         Ok(ScheduleStatus {
+            silent_until: plan.last_handled_after(now.plus(CLOCK_TOLERANCE)),
             problem: due.filter(|due| due.plus(OVERDUE) <= now).map(overdue).or(plan.problem),
             name,
             saga,

@@ -286,6 +286,14 @@ impl ExclusiveKey<'_> {
         Ok(next.filter(|next| self.has_begun(next)).map(|next| next.member.run))
     }
 
+    /// Returns the run at the front of the queue, whether or not the key is free.
+    pub(super) async fn front(&self, holders: &Holders) -> Result<Option<RunId>, StoreError> {
+        if let Some(pending) = holders.iter().find(|holder| holder.hold == Hold::Pending) {
+            return Ok(Some(pending.member.run));
+        }
+        Ok(self.first_in_queue(holders).await?.map(|first| first.member.run))
+    }
+
     /// Returns whether a run's start time has come. A delayed run wakes by itself at that time.
     fn has_begun(&self, waiter: &Waiter) -> bool {
         waiter.since.is_none_or(|since| since <= self.shared.clock.now().plus(CLOCK_LAG))

@@ -3,9 +3,11 @@
 //! `decide` determines when a run needs its key. This module acquires the key, and passes it on when the run completes
 //! as a child, starts its next turn, or ends.
 
+mod deadlock;
 mod holders;
 mod key;
 mod scan;
+mod stall;
 mod sweep;
 mod uncontended;
 
@@ -13,6 +15,7 @@ pub(crate) use self::sweep::sweep_exclusive_keys;
 
 use self::holders::{Hold, Holders, Member};
 use self::key::{Acquired, Applicant, ExclusiveKey};
+use self::stall::Verdict;
 use self::uncontended::Uncontended;
 use super::{RunDriver, Stop};
 use crate::runtime::run_waker::RunWaker;
@@ -20,14 +23,14 @@ use crate::runtime::shared::Shared;
 use crate::storage::codec;
 use crate::storage::family;
 use saga_model::decide::directive::Directive;
-use saga_model::decide::{State, child_effects};
+use saga_model::decide::{KeyStall, child_effects};
 use saga_model::definition::Values;
 use saga_model::journal::{Entry, Reason, Run};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Due, InboxPost, RelatedWrite, StoreError};
 use std::time::Duration;
 
-/// How often a run that has made calls checks on the key's holder, which may have to be recalled or may never end.
+/// The least time after which a run that has made calls checks on the key's holder, which may have to be recalled.
 const RIVAL_CHECK: Duration = Duration::from_secs(2);
 
 /// The driver's view of its run's exclusive key.
@@ -37,8 +40,8 @@ pub(super) struct ExclusiveKeyState {
     applicant: Option<Box<Applicant>>,
     /// The run's hold. Only the run itself gives up an active hold, so this cannot go stale.
     hold: Option<Hold>,
-    /// The run that holds the key, if it is a turn of an endless saga. The next `decide` call consumes this value.
-    pub(super) endless_holder: Option<RunId>,
+    /// The wait for the key, if it is due for its review. The next `decide` call consumes this value.
+    pub(super) stall: Option<Box<KeyStall>>,
     /// Whether an ancestor may hold a key. It is read only after an unanswered attempt.
     is_inherited: Option<bool>,
     uncontended: Uncontended,
@@ -114,14 +117,24 @@ impl RunDriver {
             }
         };
         if has_made_calls {
-            // The run needs its key to continue, as for an undo, but an endless saga has it and may never end. Waiting
-            // could last for ever, so the next decision learns of that holder.
-            if is_endless(shared, &blocker).await? {
-                self.exclusive_key.endless_holder = Some(blocker.run);
-                return Ok(());
-            }
             self.recall_rival(shared, &me.member, &blocker).await?;
         }
+        let verdict = stall::examine(&key, name, &me.member, &self.run).await?;
+        if self.run.open_review().is_some() {
+            return match verdict {
+                Verdict::Review(_) => self.suspend(shared, until).await,
+                // A deadlock is resolved, for example, but older runs get the key first.
+                Verdict::Wait | Verdict::LookAgain(_) => self.retry_own_review(shared, until).await,
+            };
+        }
+        let until = match verdict {
+            Verdict::Wait => until,
+            Verdict::LookAgain(time) => Some(until.map_or(time, |until| until.min(time))),
+            Verdict::Review(stall) => {
+                self.exclusive_key.stall = Some(stall);
+                return Ok(());
+            }
+        };
         // The reason is not updated while the queue moves, so it must stay true.
         self.journal.wait_reason =
             Some(format!("waits for run {} and any other earlier run with the same `{name}`", blocker.run));
@@ -140,13 +153,9 @@ impl RunDriver {
         Ok(())
     }
 
-    /// Returns the time after which a run that has made calls checks on the key's holder again.
+    /// Returns the time after which a run that has made calls checks on the key's holder again. It doubles each time.
     fn rival_check(&self, shared: &Shared) -> Duration {
-        if shared.profile.backs_off_rival_checks {
-            RIVAL_CHECK.max(shared.clock.now().since(self.run.updated))
-        } else {
-            RIVAL_CHECK
-        }
+        RIVAL_CHECK.max(shared.clock.now().since(self.run.updated))
     }
 
     /// Recalls the child that blocks this run's undo, which tells that child to undo itself. An unwinding run normally
@@ -269,20 +278,6 @@ async fn has_key(shared: &Shared, run: RunId) -> Result<Option<bool>, StoreError
     Ok(match shared.registry.get(&row.definition) {
         Some(saga) => Some(saga.exclusive.is_some()),
         None => shared.store.described(&row.definition).await?.and_then(|text| Values::read(&text)?.is_exclusive),
-    })
-}
-
-/// Returns whether the holder is a turn of an endless saga that is not about to end. If this worker has not registered
-/// the saga, it looks for a `turn_began` entry, which the first turn does not have.
-async fn is_endless(shared: &Shared, holder: &Member) -> Result<bool, StoreError> {
-    let Some(row) = shared.store.run(holder.run).await? else { return Ok(false) };
-    let is_about_to_end = row.cancel_requested || row.state == State::Unwinding || row.state.is_terminal();
-    if is_about_to_end {
-        return Ok(false);
-    }
-    Ok(match shared.registry.get(&row.definition) {
-        Some(saga) => saga.definition.is_endless(),
-        None => shared.store.journal(row.run, 1, 1).await?.iter().any(|second| second.kind == "turn_began"),
     })
 }
 

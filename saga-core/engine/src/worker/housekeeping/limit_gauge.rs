@@ -3,7 +3,7 @@
 
 use super::figures::{Audience, Figure};
 use super::scheduler::{Context, Spawner, Ticker};
-use crate::runtime::limit_waiters::prefix_of_limit;
+use crate::runtime::limit_waiters::prefixes_of_limit;
 use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
 use crate::worker::limits::waiting_gauge;
@@ -40,5 +40,9 @@ async fn run(Context { shared, .. }: Context, mut ticker: Ticker, limit: &'stati
 
 async fn count_stored(shared: &Shared, limit: &str) -> Result<usize, StoreError> {
     let Some(registers) = shared.store.registers() else { return Ok(0) };
-    Ok(RegisterPage::read_queue(registers, &prefix_of_limit(limit)).await?.entries.len())
+    let mut count = 0;
+    for prefix in prefixes_of_limit(limit) {
+        count += RegisterPage::read_queue(registers, &prefix).await?.entries.len();
+    }
+    Ok(count)
 }

@@ -11,7 +11,7 @@ pub(super) fn start(spawner: &mut Spawner<'_>) {
 async fn run(Context { shared, .. }: Context, mut ticker: Ticker) {
     while ticker.tick().await {
         if let Err(error) = shared.limits.read_settings(&*shared.store).await {
-            warn!(%error, "could not read the settings of limits; the worker keeps the previous ones");
+            warn_of_outage!(shared.warnings, %error, "could not read the settings of limits; the worker keeps the previous ones");
         }
     }
 }

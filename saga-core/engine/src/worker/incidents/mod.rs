@@ -18,7 +18,7 @@ pub(crate) use self::grouping::Grouping;
 
 use self::record::{Extent, Record, ReviewId};
 use super::notifier::{CONCURRENCY, IncidentCause, poll_interval};
-use crate::runtime::breakers::BreakerWaiter;
+use crate::runtime::breaker_waiters::BreakerWaiter;
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::shared::Shared;
 use saga_model::journal::Reason;

@@ -41,7 +41,7 @@ pub(super) async fn next_due_in(shared: &Shared, has_notifier: bool) -> Result<O
 
 /// Returns whether runs wait at a limit or a breaker that this worker may serve. Their due times are only a last resort.
 pub(super) async fn has_queues(shared: &Shared) -> Result<bool, StoreError> {
-    let of_limits = shared.limits.names().map(limit_waiters::prefix_of_limit);
+    let of_limits = shared.limits.names().flat_map(limit_waiters::prefixes_of_limit);
     let of_breakers = shared.breakers.keys().map(|name| breakers::queue_prefix(name));
     has_registers(shared, of_limits.chain(of_breakers).collect()).await
 }

@@ -104,7 +104,7 @@ async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &A
             // Another worker changed the register first, or the usage has changed.
             Ok(None) => continue,
             Err(error) => {
-                warn!(limit = name, %error, "could not read or write a limit: its steps wait");
+                warn_of_outage!(shared.warnings, limit = name, %error, "could not read or write a limit: its steps wait");
                 failed_at = Some(Instant::now());
                 tokio::time::sleep(REPEAT).await;
                 continue;

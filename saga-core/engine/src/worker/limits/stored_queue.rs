@@ -5,17 +5,18 @@
 //! fast the queue moves, and not on its length.
 //!
 //! The *stored queue* has a *waiter* for each run that has released its lease to wait for a permit. A *ticket* is a
-//! place in the worker's in-memory queue, and becomes a permit when it is granted. A *rank* is a section of a queue:
+//! place in the worker's in-memory queue, and becomes a permit when it is granted. A *rank* is a lane of a queue:
 //! undos come first, and then each priority.
 
-use crate::runtime::concurrent::try_join_all;
-use crate::runtime::limit_queue::{MAX_QUEUE_LEN, Queue, QueueId, RESERVED, Rank, Reservation, Ticket};
-use crate::runtime::limit_waiters::{Waiter, prefix_of, prefix_of_rank};
-use crate::runtime::queue_place::{QueuePlace, rows_of, still_waiting};
-use crate::runtime::run_waker::RunWaker;
+use crate::runtime::limit_order::Rank;
+use crate::runtime::limit_queue::{MAX_QUEUE_LEN, Queue, RESERVED, Reservation, Ticket};
+use crate::runtime::limit_waiters::{Waiter, lane};
+use crate::runtime::queue_place::QueuePlace;
 use crate::runtime::shared::Shared;
+use crate::worker::queues::{Division, LaneHead, Reader, rows_of, still_waiting, wake_all};
 use saga_model::decide::directive::Directive;
-use saga_store::{RegisterStore, RunRow, StoreError, limits};
+use saga_store::{RegisterStore, RunRow, StoreError};
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,19 +32,26 @@ const TICK: Duration = Duration::from_millis(50);
 /// The delay after an error.
 const RETRY: Duration = Duration::from_millis(400);
 
+/// After reading a long queue, a worker ignores the runs that join it for this multiple of the time that the read took.
+///
+/// A backlog joins the queue without pause. On a slow store, reading again for each run would leave no time for wakeups.
+const REST_FACTOR: u32 = 4;
+
 /// The start of one stored queue.
 pub(super) struct Head<'a> {
     shared: &'a Shared,
     registers: &'a dyn RegisterStore,
     queue: &'a Arc<Queue>,
-    /// By the name of the waiter's register, and therefore in the order of the queue.
+    /// By the name of the waiter's register, so the runs of one rank and tenant are adjacent and in order.
     proxies: BTreeMap<String, Proxy>,
     /// The runs that were woken, each with the end of its reservation.
     reserved: Vec<(Waiter, Instant)>,
     /// Whether the queue has to be read again.
     is_outdated: bool,
-    /// The ranks of which the last read left waiters out.
-    truncated: BTreeSet<Rank>,
+    /// The ranks of which the last read left waiters out, each with the number of proxies that it got.
+    truncated: Vec<(Rank, usize)>,
+    /// See [`REST_FACTOR`].
+    rests_until: Instant,
 }
 
 struct Proxy {
@@ -64,7 +72,8 @@ impl<'a> Head<'a> {
             proxies: BTreeMap::new(),
             reserved: Vec::new(),
             is_outdated: true,
-            truncated: BTreeSet::new(),
+            truncated: Vec::new(),
+            rests_until: Instant::now(),
         };
         if queue.id.key.is_some() {
             head.is_outdated = head.read().await.is_err();
@@ -95,7 +104,7 @@ impl<'a> Head<'a> {
                 refreshed = Instant::now();
             }
             if let Err(error) = self.advance().await {
-                warn!(limit = queue.id.limit, %error, "could not wake the runs that wait at a limit; the worker tries again");
+                warn_of_outage!(shared.warnings, limit = queue.id.limit, %error, "could not wake the runs that wait at a limit; the worker tries again");
                 self.is_outdated = true;
                 tokio::time::sleep(RETRY).await;
             }
@@ -104,9 +113,11 @@ impl<'a> Head<'a> {
             }
             drop(in_use);
             let is_moving = self.is_moving();
+            let is_resting = !self.truncated.is_empty() && Instant::now() < self.rests_until;
             tokio::select! {
                 biased;
-                () = queue.stored.notified() => self.is_outdated = true,
+                () = queue.stored.notified(), if !is_resting => self.is_outdated = true,
+                () = tokio::time::sleep_until(self.rests_until), if is_resting => {}
                 () = queue.proxy_granted.notified() => {}
                 () = tokio::time::sleep(TICK), if is_moving => {}
                 () = shared.paused_time.sleep(REFRESH.saturating_sub(refreshed.elapsed())), if is_refreshed => {}
@@ -124,7 +135,7 @@ impl<'a> Head<'a> {
 
     /// Returns how many runs of each rank need a proxy, so that no free capacity has to wait for a read of the queue.
     fn window(&self) -> usize {
-        (2 * self.queue.burst().max(self.queue.pace()).max(1)).min(MAX_QUEUE_LEN)
+        (2 * self.queue.reach()).min(MAX_QUEUE_LEN)
     }
 
     async fn advance(&mut self) -> Result<(), StoreError> {
@@ -135,72 +146,77 @@ impl<'a> Head<'a> {
         self.wake_ready().await?;
         let count = |rank: &Rank| self.proxies.values().filter(|proxy| proxy.waiter.rank == *rank).count();
         // Read again if a rank has more waiters in the store, and half of its proxies are used up.
-        self.is_outdated |= self.truncated.iter().any(|rank| count(rank) <= self.window() / 2);
+        self.is_outdated |= self.truncated.iter().any(|(rank, proxies)| count(rank) <= proxies / 2);
         Ok(())
     }
 
     /// Makes the proxies match the start of the stored queue.
     async fn read(&mut self) -> Result<(), StoreError> {
+        let started = Instant::now();
         let window = self.window();
-        let found = read_each_rank(self.registers, &self.queue.id, window).await?;
+        let mut reader = Reader::new(self.shared, self.registers);
+        let mut found = Vec::new();
         self.truncated.clear();
-        let mut waiters = Vec::new();
-        for of_rank in found.chunk_by(|left, right| left.rank == right.rank) {
-            if of_rank.len() >= window {
-                self.truncated.insert(of_rank[0].rank);
+        for rank in Rank::all() {
+            let lane = lane(&self.queue.id, rank, self.queue.last_served(rank));
+            let LaneHead { waiters, has_more } = reader.head::<Waiter>(&lane, window, Division::Equal).await?;
+            if has_more {
+                self.truncated.push((rank, waiters.len()));
             }
-            waiters.extend(of_rank.iter().take(window).cloned());
+            found.extend(waiters);
         }
-        let names = BTreeSet::from_iter(waiters.iter().map(Waiter::name));
-        self.proxies.retain(|name, _| names.contains(name));
-        waiters.retain(|waiter| !self.proxies.contains_key(&waiter.name()));
-        self.add_proxies(waiters).await
-    }
-
-    /// Gives a proxy to each of these runs that still waits.
-    async fn add_proxies(&mut self, waiters: Vec<Waiter>) -> Result<(), StoreError> {
-        let mut paused = Vec::new();
-        for (waiter, row) in still_waiting(&*self.shared.store, self.registers, waiters).await? {
-            // A paused saga's run cannot use a permit. It joins the queue again when the saga is resumed.
-            if self.shared.paused.has(&row.definition) {
-                paused.push(waiter);
-                continue;
+        self.rests_until = Instant::now() + (started.elapsed() * REST_FACTOR).min(REFRESH);
+        // A proxy that has its permit stays. Its tenant is last in turn by now, so the read may have left it out.
+        let names = BTreeSet::from_iter(found.iter().map(|(waiter, _)| waiter.name()));
+        self.proxies.retain(|name, proxy| names.contains(name) || proxy.ticket.is_granted());
+        for (waiter, row) in found {
+            if let Entry::Vacant(vacant) = self.proxies.entry(waiter.name()) {
+                let ticket = self.queue.join(waiter.rank, &waiter.tenant, waiter.since, None);
+                let may_wake_early = self.shared.settings.tenants.of(&row.tenant).is_none();
+                vacant.insert(Proxy { waiter, ticket, may_wake_early });
             }
-            let ticket = self.queue.join(waiter.rank, waiter.since, None);
-            let may_wake_early = self.shared.settings.tenants.of(&row.tenant).is_none();
-            self.proxies.insert(waiter.name(), Proxy { waiter, ticket, may_wake_early });
         }
-        wake_all(self.shared, self.registers, &paused).await.map(drop)
+        Ok(())
     }
 
     /// Wakes the runs that have a permit, and those that will have one by the time a worker takes them.
     async fn wake_ready(&mut self) -> Result<(), StoreError> {
         // `pace` covers two seconds, so this is the number of permits that are expected within one second.
         let soon = self.queue.pace() / 2;
-        // The proxies are visited in queue order. Once one is too far back, no later one is woken early.
-        let mut is_near = true;
-        let is_ready = |_: &String, proxy: &mut Proxy| {
-            if proxy.ticket.is_granted() {
+        // The rank and tenant of the last proxy that was too far back. Their later ones need no check.
+        let mut too_far: Option<(Rank, String)> = None;
+        let is_ready = |_: &String, Proxy { waiter, ticket, may_wake_early }: &mut Proxy| {
+            if ticket.is_granted() {
                 return true;
             }
-            is_near = is_near && !proxy.ticket.is_preceded_by(soon);
-            is_near && proxy.may_wake_early
+            if too_far.as_ref().is_some_and(|(rank, tenant)| *rank == waiter.rank && *tenant == waiter.tenant) {
+                return false;
+            }
+            if ticket.is_preceded_by(soon) {
+                too_far = Some((waiter.rank, waiter.tenant.clone()));
+                return false;
+            }
+            *may_wake_early
         };
         let mut ready = BTreeMap::from_iter(self.proxies.extract_if(.., is_ready));
         let waiters = ready.values().map(|proxy| proxy.waiter.clone()).collect();
-        let waiting = still_waiting(&*self.shared.store, self.registers, waiters).await?;
-        let waiters = Vec::from_iter(waiting.into_iter().map(|(waiter, _)| waiter));
+        let waiting = still_waiting(self.shared, self.registers, waiters).await?;
         // Reserve first, because this worker may take the run right after the wakeup.
-        for waiter in &waiters {
+        for (waiter, row) in &waiting {
             if let Some(proxy) = ready.remove(&waiter.name()) {
-                self.shared.limits.reserved.reserve(reservation(waiter), proxy.ticket);
-                self.reserved.push((waiter.clone(), Instant::now() + RESERVED));
+                let is_executable = self.shared.registry.get(&row.definition).is_some();
+                self.shared.limits.reserved.reserve(reservation(waiter), proxy.ticket, is_executable);
             }
         }
         // The remaining proxies belong to runs that no longer wait. Dropping them frees their tickets.
         drop(ready);
-        let were_first = wake_all(self.shared, self.registers, &waiters).await?;
-        for (waiter, was_first) in waiters.iter().zip(were_first) {
+        let waiters = Vec::from_iter(waiting.into_iter().map(|(waiter, _)| waiter));
+        let messages = waiters.iter().map(|waiter| (waiter, Directive::PermitGranted)).collect();
+        let were_first = wake_all(self.shared, self.registers, messages).await;
+        // The time starts only now, or a slow store would use it up before any worker can take the run.
+        let until = Instant::now() + RESERVED;
+        self.reserved.extend(waiters.iter().map(|waiter| (waiter.clone(), until)));
+        for (waiter, was_first) in waiters.iter().zip(were_first?) {
             if !was_first {
                 // Another worker has woken the run, and reserves a permit for it.
                 self.shared.limits.reserved.discard(reservation(waiter));
@@ -214,7 +230,7 @@ impl<'a> Head<'a> {
         let shared = self.shared;
         let now = Instant::now();
         self.reserved.retain(|(waiter, _)| shared.limits.reserved.has(reservation(waiter)));
-        let rows = rows_of(&*shared.store, self.reserved.iter().map(|(waiter, _)| waiter.run).collect()).await?;
+        let rows = rows_of(shared, self.reserved.iter().map(|(waiter, _)| waiter.run).collect()).await?;
         let is_over = |(waiter, until): &mut (Waiter, Instant)| {
             let is_elsewhere = |row: &RunRow| row.fence != waiter.fence && row.worker.as_ref() != Some(&shared.worker);
             *until <= now || rows.get(&waiter.run).is_none_or(is_elsewhere)
@@ -226,45 +242,6 @@ impl<'a> Head<'a> {
     }
 }
 
-/// Reads the start of each rank of a stored queue, in the order of the queue. `window` is the size of a page.
-async fn read_each_rank(registers: &dyn RegisterStore, id: &QueueId, window: usize) -> Result<Vec<Waiter>, StoreError> {
-    let limit = u32::try_from(window).unwrap_or(limits::LONGEST_BATCH);
-    let read = |prefix: String| async move { Waiter::read(registers, &prefix, &prefix, limit).await };
-    let mut found = read(prefix_of(id)).await?;
-    if found.len() < limit as usize {
-        return Ok(found);
-    }
-    // A full page may end before the later ranks, as when many high-priority runs wait. The oldest run of those ranks
-    // still gets a share of the permits, so read each of them separately.
-    let Some(last_rank) = found.last().map(|waiter| waiter.rank) else { return Ok(found) };
-    // The page's last rank may be cut short, so read it again too, unless it fills the whole page.
-    let fills_page = found.first().is_some_and(|first| first.rank == last_rank);
-    if !fills_page {
-        found.retain(|waiter| waiter.rank < last_rank);
-    }
-    let unread = Rank::all().filter(|rank| if fills_page { *rank > last_rank } else { *rank >= last_rank });
-    let pages = try_join_all(unread.map(|rank| read(prefix_of_rank(id, rank))).collect()).await?;
-    found.extend(pages.concat());
-    Ok(found)
-}
-
 fn reservation(waiter: &Waiter) -> Reservation {
     (waiter.run, waiter.queue.clone(), waiter.rank == Rank::Undo)
-}
-
-/// Wakes runs, and only then removes them from the queue. Returns for each whether this worker removed it.
-pub(super) async fn wake_all(
-    shared: &Shared,
-    registers: &dyn RegisterStore,
-    waiters: &[Waiter],
-) -> Result<Vec<bool>, StoreError> {
-    let waker = &RunWaker::of(shared);
-    let wake = |waiter| wake(waker, registers, waiter);
-    try_join_all(waiters.iter().map(wake).collect()).await
-}
-
-async fn wake(waker: &RunWaker, registers: &dyn RegisterStore, waiter: &Waiter) -> Result<bool, StoreError> {
-    let id = format!("typed_sagas::permit {} {} {}", waiter.run, waiter.fence, waiter.inbox_seen);
-    waker.wake_once(waiter.run, Directive::PermitGranted, id).await?;
-    waiter.leave(registers).await
 }

@@ -4,15 +4,15 @@
 //! them when they get a permit. A *key* is the value of a step's `limit_key`, and has its own register in the store.
 
 use super::ledger::{Ledger, prefix_of_keys, queue_of, register_of};
-use super::stored_queue::wake_all;
 use crate::runtime::concurrent::try_join_all;
-use crate::runtime::limit_queue::QueueId;
-use crate::runtime::limit_waiters::{PREFIX, Waiter, prefix_of};
-use crate::runtime::queue_place::{QueuePlace, still_waiting};
+use crate::runtime::limit_order::Rank;
+use crate::runtime::limit_waiters::{PREFIX, Waiter, lane, prefix_of};
+use crate::runtime::queue_place::QueuePlace;
 use crate::runtime::shared::Shared;
+use crate::worker::queues::release_removed;
 use saga_store::registers::families::LIMIT_KEY;
 use saga_store::registers::{Register, RegisterPage};
-use saga_store::{RegisterStore, StoreError, limits};
+use saga_store::{RegisterStore, StoreError};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -71,11 +71,11 @@ impl Context<'_> {
     /// Serves the queues on one page that no live worker uses. Returns whether there were any, and the next page.
     async fn adopt_queues(&mut self, from: Option<&str>) -> Result<(bool, Option<String>), StoreError> {
         let Context { shared, registers, .. } = *self;
-        let waiters = Waiter::read(registers, PREFIX, from.unwrap_or(PREFIX), limits::LONGEST_BATCH).await?;
-        let is_full = waiters.len() == limits::LONGEST_BATCH as usize;
+        let page = RegisterPage::read(registers, PREFIX, from).await?;
+        let waiters = Waiter::decode(registers, page.entries).await?;
         let next = match waiters.last() {
             // Skip the rest of the last queue. Its names continue with a digit, which sorts before `~`.
-            Some(last) if is_full => Some(format!("{}~", prefix_of(&last.queue))),
+            Some(last) if page.next.is_some() => Some(format!("{}~", prefix_of(last.family(), &last.queue))),
             _ => None,
         };
         let mut queues = BTreeSet::from_iter(waiters.into_iter().map(|waiter| waiter.queue));
@@ -104,22 +104,14 @@ impl Context<'_> {
                     queue.stored.notify_one();
                     has_orphans = true;
                 }
-                None => self.release(id).await?,
+                // A deploy has removed or renamed the limit, or has added or removed its keys.
+                None => {
+                    let lanes = Vec::from_iter(Rank::all().map(|rank| lane(id, rank, None)));
+                    release_removed::<Waiter>(shared, registers, lanes).await?;
+                }
             }
         }
         Ok((has_orphans, next))
-    }
-
-    /// Wakes the runs that this worker can execute, but that wait in a queue that it does not have. A deploy has removed
-    /// or renamed that limit, or has added or removed its keys.
-    async fn release(&self, id: &QueueId) -> Result<(), StoreError> {
-        let Context { shared, registers, .. } = *self;
-        let prefix = prefix_of(id);
-        let waiters = Waiter::read(registers, &prefix, &prefix, limits::LONGEST_BATCH).await?;
-        let waiting = still_waiting(&*shared.store, registers, waiters).await?.into_iter();
-        let executable =
-            waiting.filter(|(_, row)| shared.registry.get(&row.definition).is_some()).map(|(waiter, _)| waiter);
-        wake_all(shared, registers, &Vec::from_iter(executable)).await.map(drop)
     }
 
     /// Removes the registers on one page in which nothing counts any more. Returns whether there were any, and the next

@@ -4,6 +4,7 @@
 pub(crate) mod blob_store;
 pub mod breakers;
 pub(crate) mod failures;
+pub(crate) mod in_flight;
 pub(crate) mod interruptions;
 pub(crate) mod key_expiry;
 pub mod once;

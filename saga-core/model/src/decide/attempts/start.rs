@@ -1,6 +1,6 @@
 //! The start of an attempt: one execution of a step, of its check or of its undo.
 
-use crate::decide::attempts::{breakers, once, takeover};
+use crate::decide::attempts::{breakers, in_flight, once, takeover};
 use crate::decide::inputs::permits;
 use crate::decide::values::handover::Unreadable;
 use crate::decide::values::step_types::unread_call;
@@ -29,12 +29,22 @@ pub(crate) fn start(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &S
     if let Some(next) = breakers::hold_back(at, call, phase, step) {
         return next;
     }
+    if in_flight::is_full(at, &step.step) {
+        return Next::Suspend { until: None };
+    }
     // The permit comes last, so that the call does not hold one while it waits for anything else.
     if let Some(attempt) = at.permits.missing(call, &step.step, phase) {
         return permits::blocked(at, Blocker::Limits(vec![attempt]), None);
     }
     let attempt = step.attempts(phase).started + 1;
     Next::Write(vec![Entry::AttemptStarted { call, phase, attempt, worker: at.worker_if_changed() }])
+}
+
+/// Returns whether the queued calls of this step start in call order, because [`start`] treats them all alike. At a
+/// claim, a breaker or a limit, one call can wait while a later one starts.
+pub(crate) fn starts_in_order(at: &Situation<'_>, step: &str) -> bool {
+    let permits = &at.permits;
+    !permits.once.contains(&step) && permits.open_breaker(step).is_none() && !permits.limited.contains(&step)
 }
 
 /// An attempt that is to be performed.

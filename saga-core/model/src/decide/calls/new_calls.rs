@@ -6,6 +6,7 @@
 //!   *queued* because something else must happen first.
 
 use crate::contract::{Class, StepContract};
+use crate::decide::attempts::in_flight;
 use crate::decide::calls::{children, declarations, identities};
 use crate::decide::inputs::lost_inputs;
 use crate::decide::journal_limit::check_call;
@@ -139,12 +140,13 @@ fn intent(
 }
 
 /// Returns whether the step's first attempt must wait: for a permit, for its `once` claim, for a recovery to put it in
-/// doubt, or at an open breaker.
+/// doubt, at an open breaker, or for the end of another attempt.
 fn must_be_queued(at: &Situation<'_>, request: &Request, name: &str) -> bool {
     at.permits.missing_for(request).is_some()
         || at.permits.once.contains(&name)
         || lost_inputs::starts_in_doubt(at, name)
         || at.permits.open_breaker(name).is_some()
+        || in_flight::is_full(at, name)
 }
 
 fn signal_wait(call: CallNumber, name: String, limit: Option<Limit>) -> Entry {

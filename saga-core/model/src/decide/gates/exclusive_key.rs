@@ -5,17 +5,17 @@
 use super::role::Role;
 use crate::contract::Class;
 use crate::decide::inputs::permits;
-use crate::decide::{Blocker, Next, Situation};
+use crate::decide::{Blocker, KeyStall, KeyWait, Next, Situation, long_waits};
 use crate::exchange::Code;
-use crate::journal::{Reason, RunPhase};
-use crate::run::RunId;
+use crate::journal::{Reason, Run, RunPhase};
+use crate::run::Timestamp;
 
 pub(super) fn apply(at: &Situation<'_>, next: Next) -> Next {
     if !at.permits.lacks_key || !needs_exclusive_key(at, &next) {
         return next;
     }
-    match at.permits.endless_holder {
-        Some(holder) => review_endless_wait(at, holder),
+    match at.permits.key_stall {
+        Some(stall) => review(at, stall),
         None => permits::blocked(at, Blocker::Key, None),
     }
 }
@@ -26,7 +26,8 @@ fn needs_exclusive_key(at: &Situation<'_>, next: &Next) -> bool {
         // A new run may be queued for a long time, so its body is not built yet.
         Next::Poll => at.run.calls.is_empty(),
         // The run would otherwise take a permit of a limit, and keep it from others while it is queued.
-        Next::Blocked { .. } => true,
+        Next::Blocked { on: Blocker::Limits(_), .. } => true,
+        Next::Blocked { on: Blocker::Key | Blocker::Claims(_) | Blocker::Holder(_) | Blocker::OwnRetry, .. } => false,
         Next::Answer(..) | Next::Suspend { .. } | Next::Diverged(_) | Next::Unreadable(_) | Next::Ended => false,
     }
 }
@@ -53,13 +54,39 @@ fn starts_work(role: Role<'_>) -> bool {
     }
 }
 
-/// This run has made calls, and an endless saga holds its `exclusive` key from turn to turn. Without a review, the
-/// run's effects would be left half done for ever, and nobody would know.
-fn review_endless_wait(at: &Situation<'_>, holder: RunId) -> Next {
+/// Returns the time from which a wait for the key needs a review.
+pub fn key_review_time(run: &Run, stall: &KeyStall) -> Timestamp {
+    // A wait counts from the run's last entry, so a `retry` starts it anew. One in review has lasted long enough.
+    let waits_since = if run.open_review().is_some() { run.started } else { run.updated };
+    // A deploy adds `exclusive` while an order is half done, and a subscription has its key. Waiting cannot help.
+    if stall.is_endless && !run.calls.is_empty() {
+        return waits_since;
+    }
+    long_waits::review_time(waits_since, stall.held_since.unwrap_or(waits_since))
+}
+
+fn review(at: &Situation<'_>, stall: &KeyStall) -> Next {
     let reason = if at.run.phase == RunPhase::Forward { Reason::ForwardExhausted } else { Reason::UndoFailed };
-    let message = format!(
-        "the run needs its `exclusive` key, which the endless saga of run {holder} holds across turns: end that saga, \
-         then retry"
-    );
+    let message = if !stall.cycle.is_empty() {
+        describe_deadlock(stall)
+    } else if stall.is_endless {
+        format!("{} across the turns of an endless saga", describe(&stall.wait))
+    } else {
+        describe(&stall.wait)
+    };
     at.review(None, reason, Code::KeyHeld.report(Class::Transient, message))
+}
+
+fn describe_deadlock(stall: &KeyStall) -> String {
+    let waits = [&stall.wait].into_iter().chain(&stall.cycle);
+    let following = stall.cycle.iter().chain([&stall.wait]);
+    let mut links = Vec::new();
+    for (wait, next) in waits.zip(following) {
+        links.push(format!("{} until run {} has finished", describe(wait), next.run));
+    }
+    format!("deadlock: {}", links.join("; "))
+}
+
+fn describe(KeyWait { run, name, digest, holder }: &KeyWait) -> String {
+    format!("run {run} waits for the key `{name}` {digest:.8}, which run {holder} holds")
 }

@@ -16,6 +16,8 @@ mod recovery;
 mod role;
 mod unread_values;
 
+pub use exclusive_key::key_review_time;
+
 use crate::decide::{Next, Situation};
 
 /// A decision that has yet to pass the gates.

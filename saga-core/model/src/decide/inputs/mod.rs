@@ -3,6 +3,7 @@
 
 pub(crate) mod command;
 pub mod directive;
+pub(crate) mod key_stall;
 pub(crate) mod lost_inputs;
 pub(crate) mod pending;
 pub(crate) mod permits;

@@ -2,12 +2,13 @@
 //!
 //! An attempt of a step with a `limit` starts only with a permit. Waiting for one blocks only the step's own branch.
 
+use super::key_stall::KeyStall;
 use crate::contract::Breaker;
 use crate::decide::{BodyState, Next, Situation};
 use crate::exchange::{Request, RequestKind};
 use crate::journal::Phase;
 use crate::outage::Outage;
-use crate::run::{CallNumber, RunId, Timestamp};
+use crate::run::{CallNumber, Timestamp};
 use std::sync::Arc;
 
 /// The permits that a run needs, and those that it has. By default it needs none.
@@ -28,9 +29,8 @@ pub struct Permits<'a> {
     /// Whether the run or an ancestor may hold an `exclusive` key. It matters only to a run that recovers or has an
     /// unanswered attempt.
     pub is_exclusive: bool,
-    /// A turn of an endless saga that holds the `exclusive` key, and may never release it. It is set only if this run
-    /// has made calls.
-    pub endless_holder: Option<RunId>,
+    /// Set if the run has just failed to get its `exclusive` key, and the wait is due for its review.
+    pub key_stall: Option<&'a KeyStall>,
 }
 
 /// A step whose breaker is not closed.
@@ -60,10 +60,14 @@ pub struct LimitedCall {
 pub enum Blocker {
     /// These attempts need permits.
     Limits(Vec<LimitedCall>),
-    /// The run needs its `exclusive` key.
+    /// The run needs its `exclusive` key. If its wait is in review but no longer stands still, `OwnRetry` applies.
     Key,
     /// These calls have to take their `once` claims or, if they are void, release them.
     Claims(Vec<CallNumber>),
+    /// The run is in review because this call was denied its claim. If that denial is outdated, `OwnRetry` applies.
+    Holder(CallNumber),
+    /// The cause of the run's review has gone. The run answers it with `retry`, unless a person has taken it.
+    OwnRetry,
 }
 
 impl Permits<'_> {

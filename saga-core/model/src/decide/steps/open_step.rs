@@ -9,6 +9,7 @@
 //! - A step that the service has refused is not retried.
 
 use crate::contract::{Class, StepContract};
+use crate::decide::attempts::breakers::total_timeout_start;
 use crate::decide::attempts::failures::{crash_loop, key_expired, last_failure, record_failure};
 use crate::decide::attempts::key_expiry::has_key_expired;
 use crate::decide::attempts::takeover::after_lost_request;
@@ -167,7 +168,7 @@ fn is_within_total_timeout(at: &Situation<'_>, call: CallNumber, step: &StepStat
     // from the moment at which the recovery put the step in doubt.
     let counts_from = match at.run.active_recovery().and_then(|recovery| recovery.doubted.get(&call)) {
         Some((doubted_at, _)) => *doubted_at,
-        None => step.intended,
+        None => total_timeout_start(at, call, step, contract).unwrap_or(step.intended),
     };
     retry_at < counts_from.plus(total_timeout)
 }

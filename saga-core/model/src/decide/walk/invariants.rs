@@ -3,7 +3,7 @@
 use crate::contract::{Idempotency, Needs, Reversibility, StepContract};
 use crate::decide::RunSummary;
 use crate::decide::calls::children;
-use crate::decide::{Next, Situation, forward, next};
+use crate::decide::{Next, Situation, forward, next, start};
 use crate::journal::{
     Action, CallState, ClaimStatus, End, Entry, Phase, RetryCause, Run, RunPhase, StepState, StepStatus,
 };
@@ -42,7 +42,17 @@ fn check_omitted_steps(at: &Situation<'_>) {
     assert!(selected.iter().all(|(call, step)| is_wanted(*call, step)));
     let is_omitted = |call: CallNumber| selected.iter().all(|(other, _)| *other != call);
     for (call, step) in at.run.steps().filter(|(call, step)| is_wanted(*call, step) && is_omitted(*call)) {
-        assert!(step.child.is_some(), "step {call} is never decided");
+        if step.child.is_none() {
+            let (first, earlier) = *selected
+                .iter()
+                .find(|(_, other)| other.step == step.step && other.is_queued() && !other.is_being_neutralised())
+                .unwrap_or_else(|| panic!("step {call} is never decided"));
+            assert!(first < call && step.is_queued(), "step {call} is never decided");
+            let decided = start(at, first, Phase::Forward, earlier);
+            let is_progress = matches!(decided, Next::Write(_) | Next::Unreadable(_)) && !decided.opens_review();
+            assert!(is_progress || decided == start(at, call, Phase::Forward, step), "step {call} is overlooked");
+            continue;
+        }
         let earlier = || selected.iter().filter(|(other, state)| *other < call && state.child.is_some());
         assert!(earlier().any(|(_, other)| other.step == step.step), "the contract of child {call} is not checked");
         let mut earlier = earlier().map(|(other, state)| children::forward(at, *other, state));
@@ -195,6 +205,10 @@ fn check_indexes(run: &Run) {
     assert!(run.open_steps().map(|(call, _)| call).eq(open));
     let running = run.steps().filter(|(_, step)| step.running().is_some()).map(|(call, _)| call);
     assert!(run.running().map(|(call, _)| call).eq(running));
+    for (_, step) in run.steps() {
+        let running = run.steps().filter(|(_, other)| other.step == step.step && other.running().is_some());
+        assert_eq!(run.running_count_of(&step.step), running.count());
+    }
     let waits = run.calls.iter().enumerate();
     let waits = waits.filter(|(_, call)| matches!(call, CallState::Wait(wait) if wait.ended.is_none()));
     assert!(run.open_waits().map(|(call, _)| call.0 as usize).eq(waits.map(|(call, _)| call)));

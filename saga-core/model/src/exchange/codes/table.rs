@@ -121,9 +121,9 @@ codes! {
     OnceConflict = "once_conflict", reserved, "was not sent, because another call holds its `once` claim",
         look_up: "the holder's run, which the message names",
         decide: "`retry` sends it only if the holder has no effect. Mark a duplicate as not applied, if that is offered";
-    KeyHeld = "key_held", reserved, "needs an `exclusive` key that an endless saga holds",
-        look_up: "the endless saga, which the message names",
-        decide: "end that saga, and `retry`";
+    KeyHeld = "key_held", reserved, "has waited too long for its `exclusive` key",
+        look_up: "the holder, which the message names",
+        decide: "let the holder end. The run then continues, but needs `retry` if the review is taken. In a deadlock, `compensate` one waiting run";
     JournalLimit = "journal_limit", reserved, "has reached the limit of its journal",
         look_up: "whether the body is in an endless loop",
         decide: "if not, `retry`, which raises the limit";

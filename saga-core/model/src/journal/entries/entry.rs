@@ -547,7 +547,7 @@ pub enum Entry {
         /// Whether the holder's step or undo is unfinished, so that it may still send a request.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         in_progress: bool,
-        /// Whether the holder's run is open and before its pivot, so that it may still undo the effect or rely on it.
+        /// Whether the holder's run is open and has no confirmed pivot, so that it may still undo the effect.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         can_unwind: bool,
     },

@@ -35,6 +35,9 @@ impl Run {
         {
             state.until = wait.until(at);
         }
+        if let Entry::ReviewOpened { .. } = entry {
+            self.optional_mut().review_opened = Some(at);
+        }
         if let Entry::AttemptStarted { call, phase: Phase::Forward, attempt: 2.., .. } = entry {
             self.update_record(*call, |record| record.last_retry = Some(at));
         }

@@ -19,13 +19,14 @@ impl Run {
         }
     }
 
-    /// Records the time of each call and each result that the entry has added, and that of an unwind or a hold.
+    /// Records the time of each call and result that the entry has added, and that of an unwind, a review or a hold.
     pub(super) fn index_times(&mut self, entry: &Entry, at: Timestamp) {
         let written = Written { sequence: self.next_sequence(), time: at };
         self.index.call_times.resize(self.calls.len(), written);
         self.index.result_times.resize(self.index.settled.len(), written);
         match entry {
             Entry::UnwindStarted { .. } => self.index.unwind_time = Some(written),
+            Entry::ReviewOpened { .. } => self.optional_mut().review_opened = Some(at),
             Entry::Held { .. } => self.index.hold_time = Some(written),
             _ => {}
         }
@@ -38,6 +39,7 @@ impl Index {
         let is_running = step.running().is_some();
         self.open.set(call, is_open);
         self.running.set(call, is_running);
+        set_by_name(&mut self.running_by_name, call, &step.step, is_running, calls);
         if let Some(settled) = step.settled {
             self.applied.set((settled, call), step.is_unsettled());
         }
@@ -50,24 +52,28 @@ impl Index {
         let needs_outcome = is_open && !is_running && !self.lost.contains(call);
         // A child has a `last` failure only if it was abandoned, and then no further report will come.
         let waits_for_report = step.child.is_some() && step.forward.last.is_none();
-        self.idle.set(call, needs_outcome && !waits_for_report);
+        let is_idle = needs_outcome && !waits_for_report;
+        let is_queued = step.is_queued() && !step.is_being_neutralised();
+        self.idle.set(call, is_idle);
+        set_by_name(&mut self.queued, call, &step.step, is_idle && is_queued, calls);
+        self.unqueued_idle.set(call, is_idle && !is_queued);
         if let Some(child) = step.child {
             self.recalled.set(call, child.recalled && !child.gone && step.is_unsettled());
-            self.set_awaited(call, &step.step, needs_outcome && waits_for_report, calls);
+            set_by_name(&mut self.awaited, call, &step.step, needs_outcome && waits_for_report, calls);
         }
     }
+}
 
-    /// Adds a child to the set of its saga, or removes it. The first call of a set shows which saga the set is for.
-    fn set_awaited(&mut self, call: CallNumber, saga: &str, is_awaited: bool, calls: &[CallState]) {
-        let is_same_saga = |other: CallNumber| match calls.get(other.0 as usize) {
-            Some(CallState::Step(other)) => other.step == saga,
-            _ => false,
-        };
-        match self.awaited.iter_mut().find(|set| set.iter().next().is_some_and(is_same_saga)) {
-            Some(set) => set.set(call, is_awaited),
-            None if is_awaited => self.awaited.push(Sorted::One(call)),
-            None => {}
-        }
-        self.awaited.retain(|set| !set.is_empty());
+/// Adds a call to the set of its step or saga, or removes it. The first call of a set shows which name the set is for.
+fn set_by_name(sets: &mut Vec<Sorted<CallNumber>>, call: CallNumber, name: &str, present: bool, calls: &[CallState]) {
+    let has_same_name = |other: CallNumber| match calls.get(other.0 as usize) {
+        Some(CallState::Step(other)) => other.step == name,
+        _ => false,
+    };
+    match sets.iter_mut().find(|set| set.iter().next().is_some_and(has_same_name)) {
+        Some(set) => set.set(call, present),
+        None if present => sets.push(Sorted::One(call)),
+        None => {}
     }
+    sets.retain(|set| !set.is_empty());
 }

@@ -1,7 +1,7 @@
 //! Counts entries against the journal limit.
 
 use crate::exchange::Code;
-use crate::journal::entries::{Decision, Entry};
+use crate::journal::entries::{Decision, Entry, Phase};
 use crate::journal::state::Run;
 
 impl Run {
@@ -14,7 +14,7 @@ impl Run {
         }
     }
 
-    /// Returns whether the entry comes from a failure or a retry. A long outage must not use up a run's limit.
+    /// Returns whether the entry comes from a failure, a retry or a queue. A long outage must not use up a run's limit.
     fn is_uncounted(&self, entry: &Entry) -> bool {
         match entry {
             Entry::AttemptStarted { attempt: 2.., .. }
@@ -31,6 +31,8 @@ impl Run {
             | Entry::CheckpointSaved(_)
             | Entry::OwnCodeUsed { .. }
             | Entry::Looked { .. } => true,
+            // A queued step counts like one that starts with its intent, so that waiting costs a fan-out no room.
+            Entry::StepQueued { .. } | Entry::AttemptStarted { phase: Phase::Forward, .. } => true,
             // A step that is retried under a limit waits for a permit each time, and the run dismisses each wakeup.
             Entry::Dismissed { .. } => self.open_steps().any(|(_, step)| step.forward.started > 0),
             _ => false,

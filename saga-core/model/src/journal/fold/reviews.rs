@@ -103,6 +103,7 @@ impl Run {
         self.inbox_taken.push(request);
         if let Decision::Escalate { owner } = decision {
             review.owner.clone_from(owner);
+            self.optional_mut().escalated_review = Some(number);
             return Ok(());
         }
         review.open = false;

@@ -37,6 +37,13 @@ impl Run {
         self.optional().calls.delayed().filter_map(|call| self.breaker_wait(call))
     }
 
+    /// Returns the time of a call's first failure or wait at a breaker, unless it has succeeded since. A call without
+    /// one is *new* to its breaker.
+    #[doc(hidden)]
+    pub fn held_up_since(&self, call: CallNumber) -> Option<Timestamp> {
+        Some(self.failures_of(call)?.since)
+    }
+
     /// Returns since when a call has only waited at a breaker, or failed without using its attempts.
     #[doc(hidden)]
     pub fn delayed_since(&self, call: CallNumber) -> Option<Timestamp> {

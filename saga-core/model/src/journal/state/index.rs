@@ -15,8 +15,14 @@ pub(crate) struct Index {
     pub(crate) applied: Sorted<(u64, CallNumber)>,
     /// Steps with an attempt that has no recorded end.
     pub(crate) running: Sorted<CallNumber>,
+    /// The same steps, in one non-empty set per name.
+    pub(crate) running_by_name: Vec<Sorted<CallNumber>>,
     /// See `Run::idle_steps`.
     pub(crate) idle: Sorted<CallNumber>,
+    /// The idle steps that wait for their first attempt, in one non-empty set per name.
+    pub(crate) queued: Vec<Sorted<CallNumber>>,
+    /// The other idle steps.
+    pub(crate) unqueued_idle: Sorted<CallNumber>,
     /// The open children that only a report can move on, in one non-empty set per saga. None is withdrawn.
     pub(crate) awaited: Vec<Sorted<CallNumber>>,
     /// The unsettled children that were recalled and have not ended.
@@ -79,6 +85,24 @@ impl Run {
         self.index.idle.as_slice()
     }
 
+    /// Returns the idle steps that wait for their first attempt, by name and in call order.
+    pub(crate) fn queued_steps(&self) -> impl Iterator<Item = (&str, &[CallNumber])> {
+        self.with_names(&self.index.queued)
+    }
+
+    /// Returns the idle steps that [`Run::queued_steps`] leaves out.
+    pub(crate) fn unqueued_idle_steps(&self) -> &[CallNumber] {
+        self.index.unqueued_idle.as_slice()
+    }
+
+    /// Adds the name of its step to each set of an index by name.
+    fn with_names<'a>(&'a self, sets: &'a [Sorted<CallNumber>]) -> impl Iterator<Item = (&'a str, &'a [CallNumber])> {
+        sets.iter().filter_map(|calls| {
+            let first = self.step(calls.iter().next()?)?;
+            Some((first.step.as_str(), calls.as_slice()))
+        })
+    }
+
     /// Returns, for each saga, the first child that is not withdrawn and whose first report the run waits for.
     pub(crate) fn first_awaited_children(&self) -> impl Iterator<Item = CallNumber> {
         self.index.awaited.iter().filter_map(|calls| calls.iter().next())
@@ -108,6 +132,14 @@ impl Run {
         self.index.running.as_slice().len()
     }
 
+    /// Returns how many calls of this step have an attempt with no recorded end.
+    pub(crate) fn running_count_of(&self, step: &str) -> usize {
+        match self.with_names(&self.index.running_by_name).find(|(name, _)| *name == step) {
+            Some((_, calls)) => calls.len(),
+            None => 0,
+        }
+    }
+
     /// Returns whether any attempt has no recorded end.
     pub fn is_attempting(&self) -> bool {
         !self.index.running.is_empty()
@@ -129,6 +161,11 @@ impl Run {
     /// Returns whether an irreversible effect exists or may exist. Such a run cannot unwind.
     pub fn past_pivot(&self) -> bool {
         !self.index.pivots.is_empty()
+    }
+
+    /// Returns whether an irreversible effect is confirmed. Until then, the pivot may fail, and the run then unwinds.
+    pub(crate) fn has_confirmed_pivot(&self) -> bool {
+        self.index.pivots.iter().filter_map(|call| self.step(call)).any(|step| step.output().is_some())
     }
 
     /// Like [`Run::past_pivot`], but ignores the pivots whose evidence was consumed. Releases up to 0.1.2 did that, so

@@ -12,7 +12,7 @@ pub(crate) struct LimitState {
 }
 
 impl Run {
-    /// Returns the number of entries, without those of failed attempts and retries.
+    /// Returns the number of entries, without those of failed attempts, retries and queues.
     #[doc(hidden)]
     pub fn counted_length(&self) -> u64 {
         self.length.saturating_sub(self.optional().limit.uncounted_entries)

@@ -36,6 +36,10 @@ pub(crate) struct OptionalState {
     /// The search for a worker that can read the run, while one is under way.
     pub(crate) handover: Option<Handover>,
     pub(crate) recovery: RecoveryState,
+    /// The time at which the latest blocking review was opened.
+    pub(crate) review_opened: Option<Timestamp>,
+    /// The number of the latest blocking review that a person has escalated.
+    pub(crate) escalated_review: Option<u32>,
 
     // The journal itself.
     pub(crate) limit: LimitState,
@@ -71,6 +75,16 @@ impl Run {
     /// Returns the search for a worker that can read the run, if one is under way.
     pub(crate) fn handover(&self) -> Option<&Handover> {
         self.optional().handover.as_ref()
+    }
+
+    /// Returns the time at which the latest blocking review was opened.
+    pub(crate) fn review_opened(&self) -> Option<Timestamp> {
+        self.optional().review_opened
+    }
+
+    /// Returns whether a person has passed this open review to another owner.
+    pub(crate) fn is_escalated(&self, review: u32) -> bool {
+        self.optional().escalated_review == Some(review)
     }
 
     /// Returns the large payloads of the journal so far.

@@ -65,7 +65,7 @@ wrap_store!(
             runs_by_id, ended, recent_open_runs, ended_reviews, descriptions, open_runs, supports;
         trait_default("only a worker calls it"):
             operations, begin_again, changed, remind, report, describe, has_removed_runs, takes_over_early,
-            has_one_writer, transaction_warning;
+            has_one_writer, transaction_warning, is_review_taken;
         trait_default("each shard has its own"): registers, server_identity;
         trait_default("a client then polls, and reads the runs one by one"): news, last_entries;
     )]

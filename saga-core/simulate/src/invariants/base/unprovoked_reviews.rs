@@ -28,6 +28,10 @@ fn check_run(context: &Context, end: &End) -> Option<String> {
     if violations::under_review(&end.run).is_some() {
         return None;
     }
+    // Another run keeps the exclusive key, for example while it waits for a signal. `long_waits` checks that it does.
+    if Code::of(&review.last) == Some(Code::KeyHeld) {
+        return None;
+    }
     if let Some(violation) = check_body_continues(review) {
         return Some(violation);
     }

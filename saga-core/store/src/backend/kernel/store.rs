@@ -233,6 +233,15 @@ impl<B: Backend> Store for Kernel<B> {
         })
     }
 
+    fn is_review_taken(&self, run: RunId, review: u32) -> StoreFuture<'_, bool> {
+        // Open reviews only. The run's non-blocking ones can precede this one.
+        let filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
+        then(self.questions(filter, Page::first(limits::LONGEST_BATCH)), move |rows| {
+            let row = rows.iter().find(|row| row.review.review == review);
+            Ok(row.is_some_and(|row| row.assignee.is_some() || row.proposal.is_some()))
+        })
+    }
+
     fn notices(&self, backoff: Duration, limit: u32) -> StoreFuture<'_, Vec<Notice>> {
         // Workers poll this, and usually nothing is due. A read is cheaper than a transaction.
         let has_due = self.one(Query::HasDueNotices);

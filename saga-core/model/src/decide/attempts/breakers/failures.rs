@@ -33,6 +33,8 @@ pub struct ServiceFailure {
     pub breaker: Breaker,
     /// Whether the breaker is still closed after this failure.
     pub is_closed: bool,
+    /// Whether the breaker holds back the new calls of the run's tenant.
+    pub holds_new_calls: bool,
     /// The time of the failure.
     pub at: Timestamp,
 }
@@ -45,14 +47,20 @@ impl ServiceFailure {
         // A payment without a key has timed out, for example. Not even an outage allows another attempt.
         let must_count = report.class == Class::Unknown && !is_repeatable(contract, policy, phase);
         if !must_count {
-            let failures = run.step(call).map_or(0, |step| step.attempts(phase).failed) + 1;
-            let backoff = policy.delay(failures, jitter);
+            let backoff = policy.delay(self.failures_for_backoff(run, call, phase), jitter);
             let was_last_undo = phase == Phase::Undo && again_in.is_none();
             if let Some(again_in) = self.uncounted_delay(run, call, backoff, was_last_undo) {
                 return Entry::AttemptDeferred { call, phase, report, error, again_in };
             }
         }
         Entry::AttemptFailed { call, phase, report, error, again_in }
+    }
+
+    /// Ten orders always fail, while new ones succeed. Their backoff grows even with failures that use no attempt. They
+    /// then leave the breaker's queue, so that it closes, and their attempts count again.
+    fn failures_for_backoff(self, run: &Run, call: CallNumber, phase: Phase) -> u32 {
+        let Some(attempts) = run.step(call).map(|step| step.attempts(phase)) else { return 1 };
+        if self.is_closed || self.holds_new_calls { attempts.failed + 1 } else { attempts.started }
     }
 
     /// Returns the delay before the next attempt, unless the failure counts as usual.

@@ -5,10 +5,12 @@
 
 mod failures;
 mod passes;
+mod total_timeout;
 mod wait;
 
 pub use crate::decide::inputs::permits::OpenBreaker;
 pub use failures::{ServiceFailure, verdict};
 pub use passes::demands;
 pub(crate) use passes::take_passes;
+pub(crate) use total_timeout::total_timeout_start;
 pub(crate) use wait::hold_back;

@@ -5,21 +5,27 @@
 //! counts from the call's first delay, the start of the outage or the end of a maintenance window, whichever is last.
 //!
 //! The review opens later for a run that had no chance to probe, and earlier if the wait holds up an undo that expires.
+//! A step whose `total_timeout` ends first fails instead.
 
 use super::failures::is_repeatable;
+use super::total_timeout::total_timeout_start;
 use crate::contract::{Breaker, Class, StepContract};
 use crate::decide::attempts::key_expiry::next_expiry;
 use crate::decide::attempts::takeover::after_lost_request;
 use crate::decide::inputs::permits::OpenBreaker;
 use crate::decide::{Next, Situation};
-use crate::exchange::{Code, FailureReport};
-use crate::journal::{BreakerHold, Entry, Phase, Reason, StepState};
+use crate::exchange::{Code, FailureReport, StepErrorRecord};
+use crate::journal::{BreakerHold, Entry, Phase, Reason, RetryCause, StepState};
 use crate::outage::{Lane, Outage, Trigger};
 use crate::run::{CallNumber, Timestamp};
 
-/// Returns the decision for an attempt that is due, unless its breaker is closed or has given it a pass.
+/// Returns the decision for an attempt that is due, unless its breaker lets it through.
 pub(crate) fn hold_back(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -> Option<Next> {
     let OpenBreaker { breaker, outage, .. } = at.permits.open_breaker(&step.step)?;
+    let is_new = at.run.held_up_since(call).is_none();
+    if is_new && !outage.held.include(&at.run.tenant) {
+        return None;
+    }
     let contract = at.definition.step(&step.step)?;
     let attempt = HeldAttempt { at, call, phase, step, contract, breaker: *breaker, outage };
 
@@ -50,6 +56,10 @@ impl HeldAttempt<'_> {
     /// Decides for a call that has been in the queue since `joined`.
     fn wait_in_queue(&self, joined: Timestamp) -> Next {
         let HeldAttempt { at, call, breaker, outage, .. } = *self;
+        if self.has_timed_out_unsent() {
+            let message = format!("the step was not sent: the circuit breaker `{}` is open", breaker.name);
+            return Next::Write(vec![Entry::StepFailed { call, error: StepErrorRecord::Unanswered(message) }]);
+        }
         let delayed_since = at.run.delayed_since(call).unwrap_or(at.now).max(outage.since);
         // An operator has planned a maintenance window, so `max_wait` counts from its end.
         let counts_from = outage.window(delayed_since).unwrap_or(delayed_since);
@@ -78,6 +88,19 @@ impl HeldAttempt<'_> {
         after_lost_request(at, call, || self.review(delayed_since))
     }
 
+    /// Returns whether the `total_timeout` has ended before the step's first attempt. For a later attempt, the rules for
+    /// retries check that. An attempt that an operator has asked for is exempt.
+    fn has_timed_out_unsent(&self) -> bool {
+        let is_first_attempt = self.phase == Phase::Forward && self.step.is_queued();
+        let is_asked_for = self.step.forward.urge == RetryCause::Asked;
+        is_first_attempt && !is_asked_for && self.total_timeout_end().is_some_and(|end| end <= self.at.now)
+    }
+
+    fn total_timeout_end(&self) -> Option<Timestamp> {
+        let HeldAttempt { at, call, step, contract, .. } = *self;
+        Some(total_timeout_start(at, call, step, contract)?.plus(contract.within?))
+    }
+
     /// Returns `wait_ends`, or an earlier time if the wait holds up an undo that expires.
     ///
     /// A refund waits here, for example, and the next undo of the unwind is possible for only another day. The review
@@ -103,8 +126,8 @@ impl HeldAttempt<'_> {
         let key_expires = next_expiry(at, call, step, contract);
         let phase_expires = match phase {
             Phase::Undo => step.undo_expiry(contract),
-            Phase::Forward if !step.is_queued() => contract.within.map(|timeout| step.intended.plus(timeout)),
-            Phase::Forward | Phase::Check => None,
+            Phase::Forward => self.total_timeout_end(),
+            Phase::Check => None,
         };
         let mut next = Timestamp::LATEST;
         for time in [Some(window_may_have_ended), key_expires, phase_expires].into_iter().flatten() {

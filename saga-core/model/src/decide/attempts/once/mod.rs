@@ -9,7 +9,9 @@
 
 mod register;
 
-pub use register::{ClaimRecord, HolderRun, REGISTER_PREFIX, Update, confirm, contend, register_name, uncontended};
+pub use register::{
+    ClaimRecord, HolderRun, REGISTER_PREFIX, Update, confirm, contend, is_denial_current, register_name, uncontended,
+};
 
 use crate::contract::{Class, StepContract};
 use crate::decide::{Next, Situation};

@@ -1,5 +1,6 @@
 //! The register of one `once` key, and what a call does after it has read that register.
 
+use crate::decide::long_waits;
 use crate::definition::Definition;
 use crate::journal::{ClaimStatus, Entry, Holder, Run, StepStatus};
 use crate::run::{CallNumber, Timestamp};
@@ -9,10 +10,7 @@ use std::time::Duration;
 /// The start of the names of all claim registers. The digest of the `once` key follows.
 pub const REGISTER_PREFIX: &str = "once ";
 
-/// The longest wait for a holder that is in progress. It also ends any cycle of waits.
-const MAX_WAIT: Duration = Duration::from_secs(3_600);
-
-/// The bounds of the time between two looks at such a holder.
+/// The bounds of the time between two looks at a holder that may still give up its claim.
 const MIN_RECHECK: Duration = Duration::from_millis(250);
 const MAX_RECHECK: Duration = Duration::from_secs(300);
 
@@ -84,6 +82,30 @@ pub enum HolderRun<'a> {
     Purged,
 }
 
+impl HolderRun<'_> {
+    /// Returns whether the claim in `record` has ended, although its register remains.
+    fn is_stale(self, record: &ClaimRecord, now: Timestamp) -> bool {
+        let holder = record.holder;
+        match self {
+            HolderRun::Loaded(other) => other.is_void(holder.call),
+            HolderRun::Purged => record.until <= now,
+            HolderRun::Unreadable { .. } => false,
+        }
+    }
+
+    fn is_in_progress(self, call: CallNumber) -> bool {
+        match self {
+            HolderRun::Loaded(other) => is_in_progress(other, call),
+            HolderRun::Unreadable { has_ended } => !has_ended,
+            HolderRun::Purged => false,
+        }
+    }
+
+    fn can_unwind(self) -> bool {
+        matches!(self, HolderRun::Loaded(other) if other.ended().is_none() && !other.has_confirmed_pivot())
+    }
+}
+
 /// The next action of a call that has read its register.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Update {
@@ -132,28 +154,25 @@ pub fn contend(
 ) -> Update {
     let call = own.holder.call;
     let holder = record.holder;
-    let is_stale = match holder_run {
-        HolderRun::Loaded(other) => other.is_void(holder.call),
-        HolderRun::Purged => record.until <= now,
-        HolderRun::Unreadable { .. } => false,
-    };
-    if is_stale {
+    if holder_run.is_stale(record, now) {
         return take_over(run, own, record);
     }
 
-    let in_progress = match holder_run {
-        HolderRun::Loaded(other) => is_in_progress(other, holder.call),
-        HolderRun::Unreadable { has_ended } => !has_ended,
-        HolderRun::Purged => false,
-    };
+    let in_progress = holder_run.is_in_progress(holder.call);
+    let can_unwind = holder_run.can_unwind();
     // The call has not been sent. If it was, before its step declared `once`, it is too late to wait.
     if let Some(claim) = run.missing_claim(call) {
-        // The holder's payment may still be declined, for example. A holder in review may take days, however.
-        let is_advancing = matches!(holder_run, HolderRun::Loaded(other) if other.open_review().is_none());
-        let may_be_released_soon = (in_progress && is_advancing) || races_against(run, definition, holder);
-        let waited = run.step(call).map_or(MAX_WAIT, |step| now.since(step.intended));
-        if may_be_released_soon && waited < MAX_WAIT {
-            return Update::Wait(now.plus(waited.clamp(MIN_RECHECK, MAX_RECHECK)));
+        if let HolderRun::Loaded(other) = holder_run
+            && let Some(step) = run.step(call)
+        {
+            // The holder's payment may still be declined, or its order may fail and be refunded. A holder in review may
+            // take days, however.
+            let may_give_up = in_progress || (can_unwind && !are_close_relatives(run, other));
+            let is_advancing = other.open_review().is_none();
+            let may_be_released_soon = (may_give_up && is_advancing) || races_against(run, definition, holder);
+            if may_be_released_soon && now < long_waits::review_time(step.intended, held_since(record, other)) {
+                return Update::Wait(now.plus(now.since(step.intended).clamp(MIN_RECHECK, MAX_RECHECK)));
+            }
         }
         let is_released_by_a_person = claim.status == ClaimStatus::Requested { released: Some(holder) };
         if is_released_by_a_person && !in_progress {
@@ -161,9 +180,35 @@ pub fn contend(
         }
     }
 
-    let can_unwind = matches!(holder_run, HolderRun::Loaded(other) if other.ended().is_none() && !other.past_pivot());
     let denied = Entry::ClaimDenied { call, holder, in_progress, can_unwind };
     Update::Swap(Some(record.denied_to(run, own)), Some(Box::new(denied)))
+}
+
+/// Returns whether the review of a denied call still says the truth: the same holder has the claim, and may give it up.
+pub fn is_denial_current(
+    run: &Run,
+    call: CallNumber,
+    record: &ClaimRecord,
+    holder_run: HolderRun<'_>,
+    now: Timestamp,
+) -> bool {
+    let is_same_holder = run.denied_by(call).is_some_and(|(holder, _)| holder == record.holder);
+    let may_give_up = holder_run.is_in_progress(record.holder.call) || holder_run.can_unwind();
+    is_same_holder && may_give_up && !holder_run.is_stale(record, now)
+}
+
+/// Returns the time at which the holder took its claim.
+fn held_since(record: &ClaimRecord, other: &Run) -> Timestamp {
+    let Some(claim) = other.claim(record.holder.call) else { return other.updated };
+    // A next holder may have extended `until`.
+    record.until.minus(claim.remembered).min(other.updated)
+}
+
+/// Returns whether the runs are the same, siblings, or parent and child. Two children pay one invoice, for example.
+/// The first cannot end before the second has, so it is pointless to wait for its end.
+fn are_close_relatives(run: &Run, other: &Run) -> bool {
+    let with_parent = |run: &Run| [run.id, run.parent.map_or(run.id, |parent| parent.run)];
+    with_parent(run).iter().any(|id| with_parent(other).contains(id))
 }
 
 /// Removes the holder from the register. If another call is next, this one reads the register again and contends anew.

@@ -1,0 +1,208 @@
+//! A slow or absent database slows a worker down in proportion, and the worker adds no load of its own.
+
+use super::keyed_limits::sync;
+use super::service::{Service, Site, pass, request};
+use saga_core::store::{RegisterStore, StoreFuture};
+use saga_core::time::seconds;
+use saga_core::{Engine, EngineBuilder, Limit, PlainFailure, Saga, Settings, StepCx, saga, sleep, step};
+use saga_faults::intercept::{InterceptedStore, Interceptor, unavailable};
+use saga_faults::wait_until;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
+use std::time::Duration;
+use tokio::sync::Semaphore;
+use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
+
+const POOL: Limit = Limit::named("pool").max_concurrent(5);
+
+#[step(may_stay, idempotent, limit = POOL)]
+pub async fn pooled(cx: &StepCx<Service>, name: &str) -> Result<(), PlainFailure> {
+    cx.env().call(name, 1_000).await
+}
+
+#[saga(version = 1, owner = "ops")]
+pub async fn limited(cx: &mut Saga, name: String) -> Result<(), PlainFailure> {
+    pooled(cx, &name).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "ops")]
+pub async fn limited_later(cx: &mut Saga) -> Result<(), PlainFailure> {
+    sleep(cx, seconds(10)).await;
+    pooled(cx, "later").await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "ops")]
+pub async fn unlimited(cx: &mut Saga) -> Result<(), PlainFailure> {
+    request(cx, "control", 1_000).await?;
+    Ok(())
+}
+
+/// A database with a pool of 8 connections. As on PostgreSQL, commits, claims and renewals have their own.
+struct Database {
+    pool: Semaphore,
+    latency_millis: AtomicU64,
+    is_down: AtomicBool,
+    /// Whether it fails the reads of journals, after their latency.
+    has_no_journals: AtomicBool,
+    /// The requests that have a connection of the pool or wait for one, and the peak of that number.
+    pending: AtomicUsize,
+    peak: AtomicUsize,
+}
+
+impl Database {
+    fn new() -> Arc<Database> {
+        Arc::new(Database {
+            pool: Semaphore::new(8),
+            latency_millis: AtomicU64::new(0),
+            is_down: AtomicBool::new(false),
+            has_no_journals: AtomicBool::new(false),
+            pending: AtomicUsize::new(0),
+            peak: AtomicUsize::new(0),
+        })
+    }
+
+    fn worker(self: &Arc<Self>, site: &Site) -> EngineBuilder<Service> {
+        Engine::builder(Arc::new(InterceptedStore::new(site.store.clone(), self.clone())), site.service.clone())
+    }
+
+    async fn round_trip(&self) {
+        let latency = self.latency_millis.load(SeqCst);
+        if latency > 0 {
+            tokio::time::sleep(Duration::from_millis(latency)).await;
+        }
+    }
+}
+
+impl Interceptor for Database {
+    fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
+        Box::pin(async move {
+            if matches!(name, "commit" | "claim" | "renew") {
+                self.round_trip().await;
+            } else {
+                self.peak.fetch_max(self.pending.fetch_add(1, SeqCst) + 1, SeqCst);
+                let _connection = self.pool.acquire().await.unwrap();
+                self.round_trip().await;
+                self.pending.fetch_sub(1, SeqCst);
+            }
+            let is_refused = name.starts_with("journal") && self.has_no_journals.load(SeqCst);
+            if is_refused || self.is_down.load(SeqCst) { unavailable() } else { Ok(()) }
+        })
+    }
+
+    fn register_read(&self) -> StoreFuture<'_, ()> {
+        self.request("registers")
+    }
+
+    fn swap<'a>(
+        &'a self,
+        registers: &'a dyn RegisterStore,
+        name: &str,
+        expected: Option<String>,
+        value: Option<String>,
+    ) -> StoreFuture<'a, bool> {
+        let name = name.to_owned();
+        Box::pin(async move {
+            self.request("swap").await?;
+            registers.swap_register(&name, expected, value).await
+        })
+    }
+}
+
+/// Returns the number of calls in the next 20 seconds, during which each request takes `latency_millis`.
+async fn calls_at(latency_millis: u64, database: &Database, site: &Site) -> usize {
+    database.latency_millis.store(latency_millis, SeqCst);
+    let before = site.service.total();
+    pass(20).await;
+    site.service.total() - before
+}
+
+/// Returns the calls at each latency of a worker that has five slots instead of a limit.
+async fn control<const N: usize>(latencies: [u64; N]) -> [usize; N] {
+    let (site, database, mut settings) = (Site::new(), Database::new(), Settings::default());
+    settings.concurrency = 5;
+    site.start(100 * N, |_| unlimited()).await;
+    let _engine = database.worker(&site).saga::<unlimited>().settings(settings).start().await.unwrap();
+    let mut calls = [0; N];
+    for (calls, latency) in calls.iter_mut().zip(latencies) {
+        *calls = calls_at(latency, &database, &site).await;
+    }
+    calls
+}
+
+#[tokio::test(start_paused = true)]
+async fn backlog_at_a_limit_slows_down_with_the_database_and_recovers() {
+    let latencies = [50, 50, 500, 500, 0];
+    let control = control(latencies).await;
+    let (site, database) = (Site::new(), Database::new());
+    let runs = site.start(1_000, |_| limited("bulk".into())).await;
+    let _engine = database.worker(&site).saga::<limited>().start().await.unwrap();
+    let mut calls = Vec::new();
+    for latency in latencies {
+        calls.push(calls_at(latency, &database, &site).await);
+    }
+    let (claims, peak) = (site.claims(&runs).await, database.peak.load(SeqCst));
+    let figures = format!("{calls:?} calls against {control:?}, {claims} claims, {peak} requests at once");
+    for ((calls, control), percent) in calls.iter().zip(control).zip([80, 80, 50, 50, 90]) {
+        assert!(100 * calls >= percent * control, "{figures}");
+    }
+    assert!(peak <= 64 && claims <= 1_000 + 2 * site.service.total() as u64, "{figures}");
+}
+
+/// The runs that wake up together compete for claims with those that the limit wakes.
+#[tokio::test(start_paused = true)]
+async fn limit_stays_busy_while_a_wave_of_timers_reaches_it() {
+    let [control] = control([100]).await;
+    let (site, database) = (Site::new(), Database::new());
+    site.start(1_500, |_| limited_later()).await;
+    let _engine = database.worker(&site).saga::<limited_later>().start().await.unwrap();
+    pass(9).await;
+    let calls = calls_at(100, &database, &site).await;
+    assert!(100 * calls >= 60 * control, "{calls} calls against {control}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn leases_without_a_driver_are_released_a_few_at_a_time() {
+    let (site, database) = (Site::new(), Database::new());
+    let _engine = database.worker(&site).saga::<unlimited>().start().await.unwrap();
+    database.has_no_journals.store(true, SeqCst);
+    site.start(200, |_| unlimited()).await;
+    pass(1).await;
+    database.peak.store(0, SeqCst);
+    calls_at(500, &database, &site).await;
+    let peak = database.peak.load(SeqCst);
+    assert!(peak <= 24, "{peak} requests at once");
+    database.has_no_journals.store(false, SeqCst);
+    database.latency_millis.store(0, SeqCst);
+    wait_until!(site.service.total() == 200, seconds = 30);
+}
+
+struct CountWarnings(Arc<AtomicUsize>);
+
+impl<S: tracing::Subscriber> Layer<S> for CountWarnings {
+    fn on_event(&self, event: &tracing::Event<'_>, _: Context<'_, S>) {
+        if *event.metadata().level() <= tracing::Level::WARN {
+            self.0.fetch_add(1, SeqCst);
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn outage_is_not_logged_for_each_key_or_run() {
+    let warnings = Arc::new(AtomicUsize::new(0));
+    // With only one subscriber, `tracing` would cache that an event is disabled when another test's thread reaches it.
+    let _second = tracing::Dispatch::new(tracing_subscriber::registry());
+    let _counting =
+        tracing::subscriber::set_default(tracing_subscriber::registry().with(CountWarnings(warnings.clone())));
+    let (site, database) = (Site::new(), Database::new());
+    let _engine = database.worker(&site).saga::<sync>().start().await.unwrap();
+    site.start(150, |number| sync(vec![number as u32 % 50])).await;
+    pass(5).await;
+    warnings.store(0, SeqCst);
+    database.is_down.store(true, SeqCst);
+    pass(50).await;
+    let warnings = warnings.load(SeqCst);
+    assert!((1..=40).contains(&warnings), "{warnings} warnings");
+}
