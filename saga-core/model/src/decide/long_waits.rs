@@ -18,7 +18,7 @@ use std::time::Duration;
 const MAX_WAIT: Duration = Duration::from_secs(3_600);
 
 /// The age of a review at the run's first look. It gives a person who is watching the time to take the review.
-const FIRST_LOOK: Duration = Duration::from_secs(60);
+pub const FIRST_LOOK: Duration = Duration::from_secs(60);
 
 /// Returns the time at which a wait opens its review, unless the holder changes before then.
 pub fn review_time(waits_since: Timestamp, held_since: Timestamp) -> Timestamp {

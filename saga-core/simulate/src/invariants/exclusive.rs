@@ -12,7 +12,7 @@ use crate::record::Generation;
 use crate::runs::{RunSnapshot, Runs};
 use saga_engine::authoring::InputReader;
 use saga_model::contract::Idempotency;
-use saga_model::decide::State;
+use saga_model::decide::{State, long_waits};
 use saga_model::exchange::catch_panic;
 use saga_model::run::{CallNumber, Timestamp};
 use std::fmt;
@@ -177,7 +177,10 @@ pub(super) fn check_delay(&AfterCommit { context, runs, run, commit }: &AfterCom
         return None;
     }
     let last_change_of_others = runs.iter().filter(|other| other.id != run.id).map(|other| other.row.updated).max();
-    let waited = context.now().since(latest(commit.previous?, [last_change_of_others, run.delayed_until]));
+    let previous = commit.previous?;
+    // The holder ends just after this run has opened a review of its wait. People get a moment to take that review.
+    let first_look = if commit.has("review_settled") { Some(previous.plus(long_waits::FIRST_LOOK)) } else { None };
+    let waited = context.now().since(latest(previous, [last_change_of_others, run.delayed_until, first_look]));
     if waited <= TOLERANCE {
         return None;
     }
