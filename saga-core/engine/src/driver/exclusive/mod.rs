@@ -54,9 +54,11 @@ impl RunDriver {
 
     /// Returns whether the run recovers or has an unanswered attempt, and it or an ancestor may hold a key.
     pub(super) fn is_exclusive(&self) -> bool {
-        let may_have_late_request = self.run.unanswered().next().is_some() || self.run.lost_period().is_some();
         let may_inherit_key = self.run.parent.is_some() && self.exclusive_key.is_inherited != Some(false);
-        may_have_late_request && (self.registered.exclusive.is_some() || may_inherit_key)
+        if self.registered.exclusive.is_none() && !may_inherit_key {
+            return false;
+        }
+        self.run.unanswered().next().is_some() || self.run.lost_period().is_some()
     }
 
     /// Returns whether [`RunDriver::is_exclusive`] rests on an assumption that the store can replace.
