@@ -1,10 +1,11 @@
 //! A caller that waits for an outcome is notified without polling, even through another connection to the store.
 
 use crate::fixtures::virtual_store;
-use saga_core::store::Store;
+use saga_core::store::{Store, StoreFuture};
 use saga_core::time::{millis, minutes};
-use saga_core::{Client, Engine, PlainFailure, Saga, saga, sleep};
-use std::sync::Arc;
+use saga_core::{Client, Engine, PlainFailure, RunOutcome, Saga, saga, sleep};
+use saga_faults::intercept::{InterceptedStore, Interceptor};
+use std::sync::{Arc, Mutex};
 use tokio::time::Instant;
 
 #[saga(version = 1, owner = "me")]
@@ -23,6 +24,29 @@ async fn a_waiting_client_is_notified_before_its_next_poll() {
         remote.outcome().await.map(|_| Instant::now())
     });
     assert_eq!(local.unwrap(), remote.unwrap());
+}
+
+/// Records the names of a client's requests.
+#[derive(Default)]
+struct Requests(Mutex<Vec<&'static str>>);
+
+impl Interceptor for Requests {
+    fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
+        self.0.lock().unwrap().push(name);
+        Box::pin(async { Ok(()) })
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_reads_the_outcome_of_a_short_run_in_one_request() {
+    let store = virtual_store();
+    let _engine = Engine::builder(store.clone(), ()).saga::<nap>().start().await.unwrap();
+    let requests = Arc::new(Requests::default());
+    let client = Client::new(Arc::new(InterceptedStore::new(store, requests.clone())));
+    let run = client.start(nap(0)).await.unwrap();
+    requests.0.lock().unwrap().clear();
+    assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Completed(())));
+    assert_eq!(*requests.0.lock().unwrap(), ["last_entries"]);
 }
 
 #[tokio::test]

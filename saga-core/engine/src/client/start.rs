@@ -314,7 +314,7 @@ impl Client {
                 Ok(_) => {
                     metrics::counter!("saga_runs_started_total", "saga" => saga.name).increment(1);
                     client.due.notify_one();
-                    Ok(handle)
+                    Ok(UntypedHandle { created: Some(tokio::time::Instant::now()), ..handle })
                 }
             }
         })

@@ -17,6 +17,7 @@ use saga_model::definition::{Definition, StoredDefinition};
 use saga_model::journal::Entry;
 use saga_model::run::RunId;
 use saga_store::{DefinitionRow, InboxPost, NewRun, Refused, RunRow, rules};
+use tokio::time::Instant;
 
 /// A type-erased handle to one run.
 #[derive(Clone)]
@@ -34,6 +35,8 @@ pub struct UntypedHandle {
     pub(crate) ignored: Ignored,
     /// The first turn, if the saga is endless and the run was looked up. Used to detect that a new run reused the key.
     pub(crate) first_turn: Option<RunId>,
+    /// When the client's commit of the run returned, if this handle comes from that start.
+    pub(crate) created: Option<Instant>,
 }
 
 /// The state of a run when its handle was created.
@@ -147,7 +150,18 @@ impl Client {
         let key = rules::original_key(&key, run).to_owned();
         let origin = Origin::Existing;
         let ignored = Ignored::default();
-        Ok(UntypedHandle { client, saga, run, definition, tenant, key, origin, ignored, first_turn: None })
+        Ok(UntypedHandle {
+            client,
+            saga,
+            run,
+            definition,
+            tenant,
+            key,
+            origin,
+            ignored,
+            first_turn: None,
+            created: None,
+        })
     }
 }
 
@@ -164,6 +178,7 @@ impl UntypedHandle {
             origin: Origin::Created,
             ignored: Ignored::default(),
             first_turn: None,
+            created: None,
         }
     }
 
@@ -204,7 +219,7 @@ impl UntypedHandle {
                     tokio::select! {
                         biased;
                         ending = ending => ending,
-                        () = completions.check(run), if needs_check => None,
+                        () = completions.check(run, self.created), if needs_check => None,
                         error = completions.poll_store(store, is_local) => return Err(error.into()),
                     }
                 };

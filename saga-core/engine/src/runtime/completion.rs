@@ -8,6 +8,7 @@ use crate::sync::Mutex;
 use saga_model::journal::End;
 use saga_model::run::{RunId, RunMap};
 use saga_store::{Heard, Store, StoreError, StoredEntry, is_time_paused};
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
@@ -65,12 +66,15 @@ struct Subscription {
     next: Instant,
     /// Whether a requested [check](CompletionWaiters::check) has no answer yet.
     awaits_check: bool,
+    /// Whether an update has named the run since its last poll. The run has then most likely ended.
+    is_announced: bool,
 }
 
 impl Subscription {
     fn new() -> Subscription {
         let next = Instant::now() + FIRST_INTERVAL;
-        Subscription { result: watch::Sender::default(), interval: FIRST_INTERVAL, next, awaits_check: false }
+        let result = watch::Sender::default();
+        Subscription { result, interval: FIRST_INTERVAL, next, awaits_check: false, is_announced: false }
     }
 }
 
@@ -82,9 +86,12 @@ impl Awaited {
 
     /// Schedules a poll for each run that the updates concern.
     fn apply_updates(&mut self, updates: &Heard, now: Instant) {
-        match updates.runs() {
-            Some(runs) => runs.iter().for_each(|run| self.poll_at(*run, now)),
-            None => self.poll_all_soon(now),
+        let Some(runs) = updates.runs() else { return self.poll_all_soon(now) };
+        for run in runs {
+            if let Some(subscription) = self.runs.get_mut(run) {
+                subscription.next = now;
+                subscription.is_announced = true;
+            }
         }
     }
 
@@ -107,10 +114,9 @@ impl Awaited {
         }
     }
 
-    fn poll_at(&mut self, run: RunId, at: Instant) {
-        if let Some(subscription) = self.runs.get_mut(&run) {
-            subscription.next = at;
-        }
+    /// Returns whether an update has named the run since the last call.
+    fn take_announcement(&mut self, run: RunId) -> bool {
+        self.runs.get_mut(&run).is_some_and(|subscription| std::mem::take(&mut subscription.is_announced))
     }
 
     /// Returns the runs to poll now, or else the time of the next poll. Runs that are due soon join the batch.
@@ -153,12 +159,16 @@ impl CompletionWaiters {
         async move { result.wait_for(Option::is_some).await.ok()?.clone() }
     }
 
-    /// Has a subscribed run polled at once. Returns only if that does not succeed in time, because the store fails or
-    /// the polling waiter's future is no longer polled.
-    pub(crate) async fn check(&self, run: RunId) {
+    /// Has a subscribed run polled at once, or as soon as it can be expected to have ended if it was only just
+    /// `created`. Returns only if that does not succeed in time, because the store fails or the polling waiter's future
+    /// is no longer polled.
+    pub(crate) async fn check(&self, run: RunId, created: Option<Instant>) {
+        let at = created.map_or_else(Instant::now, |created| created + FIRST_INTERVAL);
         self.with(|awaited| {
-            awaited.poll_at(run, Instant::now());
-            awaited.runs.entry(run).and_modify(|subscription| subscription.awaits_check = true);
+            if let Some(subscription) = awaited.runs.get_mut(&run) {
+                subscription.next = subscription.next.min(at);
+                subscription.awaits_check = true;
+            }
         });
         self.subscribed.notify_one();
         tokio::time::sleep(CHECK_TIMEOUT).await;
@@ -214,10 +224,12 @@ impl CompletionWaiters {
         }
     }
 
-    async fn poll(self: Arc<Self>, store: Arc<dyn Store>, runs: Vec<RunId>) -> Result<(), StoreError> {
-        let ended = store.ended(runs.clone()).await?;
+    async fn poll(self: Arc<Self>, store: Arc<dyn Store>, mut runs: Vec<RunId>) -> Result<(), StoreError> {
+        let announced_ends = self.read_announced(&*store, &runs).await;
+        runs.retain(|run| !announced_ends.contains(run));
+        let ended = if runs.is_empty() { Vec::new() } else { store.ended(runs.clone()).await? };
         self.with(|awaited| {
-            awaited.wakeups.record(!ended.is_empty());
+            awaited.wakeups.record(!ended.is_empty() || !announced_ends.is_empty());
             for run in runs {
                 awaited.runs.entry(run).and_modify(|subscription| subscription.awaits_check = false);
             }
@@ -232,6 +244,24 @@ impl CompletionWaiters {
             self.ended(run, stored.remove(&run));
         }
         Ok(())
+    }
+
+    /// Reads the results of the announced runs without asking first whether they have ended. Returns those that have.
+    async fn read_announced(&self, store: &dyn Store, runs: &[RunId]) -> HashSet<RunId> {
+        let mut announced = runs.to_vec();
+        self.with(|awaited| announced.retain(|run| awaited.take_announcement(*run)));
+        let mut ended = HashSet::new();
+        if announced.is_empty() {
+            return ended;
+        }
+        // If this read fails, the runs are polled like any others.
+        for (run, entry, error) in store.last_entries(announced).await.unwrap_or_default() {
+            if entry.kind == "ended" {
+                self.ended(run, Some(Ending::Stored(entry, error)));
+                ended.insert(run);
+            }
+        }
+        ended
     }
 }
 
