@@ -21,7 +21,7 @@ use crate::{grants, mutation, query, registers, workers};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::backlog::Backlog;
 use saga_store::backend::{Backend, Job, JobOutput, Mutation, Operation, Outcome, Query, Responder, Rows, TypedQuery};
-use saga_store::{Claim, Claimed, Clock, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
+use saga_store::{Claim, Claimed, ClaimedRuns, Clock, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
 use sqlx::postgres::PgRow;
 use sqlx::{Connection, PgConnection};
 use std::collections::HashSet;
@@ -285,6 +285,10 @@ impl Backend for PgBackend {
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
+        Box::pin(async move { Ok(self.claim_with_entries(claim).await?.runs) })
+    }
+
+    fn claim_with_entries(&self, claim: Claim) -> StoreFuture<'_, ClaimedRuns> {
         Box::pin(async move {
             let has_limits = claim.limits.counts_leases();
             let mut dedicated = self.claims.lock().await;
@@ -312,7 +316,7 @@ impl Backend for PgBackend {
             let claimed = if has_limits { dedicated.transact(work).await } else { dedicated.perform(work).await };
             let claimed = claimed.map_err(Fault::into_store_error)?;
             if let Some(notifier) = &self.notifier {
-                notifier.claimed(&claimed);
+                notifier.claimed(&claimed.runs);
             }
             Ok(claimed)
         })

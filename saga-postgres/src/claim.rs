@@ -10,7 +10,7 @@ use crate::claim_cursor::{ClaimCursor, Scanned};
 use crate::decode::{all, decode};
 use crate::escape::{escape, unescape};
 use crate::fault::Fault;
-use crate::rows::{LENGTH, RUN, UNCONSUMED, ids};
+use crate::rows::{ENTRY, LENGTH, RUN, UNCONSUMED, ids};
 use crate::statements::{Statement, Statements, sql};
 use crate::timestamptz::Timestamptz;
 use crate::workers::interval;
@@ -19,7 +19,7 @@ use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::backend::backlog::{Backlog, DueRun, PRIORITY_SQL, Position, Queues, Scan, Share, Stage, Taken};
 use saga_store::backend::columns::FromColumns;
 use saga_store::working::LoadedRun;
-use saga_store::{Claim, Claimed, DefinitionRow, RunRow, rules};
+use saga_store::{Claim, Claimed, ClaimedRuns, DefinitionRow, RunRow, StoredEntry, rules};
 use sqlx::postgres::PgRow;
 use sqlx::{Executor, PgConnection, Row};
 use std::collections::HashMap;
@@ -64,6 +64,9 @@ static LEASE: LazyLock<String> = LazyLock::new(|| {
 });
 
 /// Leases all due runs, unless there are more than `$11`. Rows that are already locked are left for the next claim.
+///
+/// No worker has a run in memory before its first claim. Such a run therefore has one row for each of its first entries.
+/// The bounds on their number and size keep the claim short.
 static CLAIM_ALL: LazyLock<String> = LazyLock::new(|| {
     let lease = &*LEASE;
     format!(
@@ -78,10 +81,15 @@ static CLAIM_ALL: LazyLock<String> = LazyLock::new(|| {
                  WHERE r.run = f.run AND ({DUE}) IS TRUE FOR UPDATE SKIP LOCKED) c
              WHERE (SELECT count(*) FROM front) <= $11),
          taken AS ({lease})
-         SELECT taken.*, clock.at, l.due, l.run, statement_timestamp(), clock_timestamp(), (SELECT count(*) FROM front) <= $11
+         SELECT taken.*, clock.at, l.due, l.run, statement_timestamp(), clock_timestamp(), (SELECT count(*) FROM front) <= $11,
+                e.*
          FROM clock
          LEFT JOIN (SELECT due, run FROM front WHERE run NOT IN (SELECT run FROM locked) ORDER BY due, run LIMIT 1) l ON true
-         LEFT JOIN taken ON true"
+         LEFT JOIN taken ON true
+         LEFT JOIN LATERAL (
+             SELECT {ENTRY} FROM {{schema}}.saga_journal
+             WHERE taken.was_fence = 0 AND run = taken.run AND sequence <= 8 AND octet_length(body) <= 16384
+             ORDER BY sequence OFFSET 0) e ON true"
     )
 });
 
@@ -125,6 +133,9 @@ static CLAIM_SHARES: LazyLock<String> = LazyLock::new(|| {
 /// The index of the column with the number of a run's range. The time of the claim follows it.
 const RANGE_COLUMN: usize = RunRow::WIDTH + 4;
 
+/// The index of the first column of an entry in [`CLAIM_ALL`].
+const ENTRY_COLUMN: usize = RANGE_COLUMN + 7;
+
 /// The due runs of one definition, as one row of [`RANGES`].
 struct Range<'a> {
     definition: &'a DefinitionRow,
@@ -146,7 +157,7 @@ pub(crate) struct Claimer<'a> {
 }
 
 impl Claimer<'_> {
-    pub(crate) async fn run(mut self, backlog: &Backlog) -> Result<Vec<Claimed>, Fault> {
+    pub(crate) async fn run(mut self, backlog: &Backlog) -> Result<ClaimedRuns, Fault> {
         let claim = self.claim;
         let now = self.clock.unwrap_or(self.lease_time);
         // Try the single statement first. It takes all due runs or none, so it cannot apply limits or choose among
@@ -157,7 +168,7 @@ impl Claimer<'_> {
         {
             return Ok(claimed);
         }
-        backlog.claim(&mut self, claim, now).await
+        Ok(backlog.claim(&mut self, claim, now).await?.into())
     }
 
     /// Binds the parameters of [`RANGES`] and [`DUE`].
@@ -177,7 +188,7 @@ impl Claimer<'_> {
     }
 
     /// Returns `None`, and leases nothing, if more runs are due than the claim can take.
-    async fn claim_all(&mut self) -> Result<Option<Vec<Claimed>>, Fault> {
+    async fn claim_all(&mut self) -> Result<Option<ClaimedRuns>, Fault> {
         let Claim { definitions, limit, lease, .. } = self.claim;
         // Ask for one run more than the limit, to learn whether all due runs fit.
         let ranges = column(definitions, |definition| Range {
@@ -194,10 +205,18 @@ impl Claimer<'_> {
         for Range { definition, from, .. } in ranges {
             self.cursor.record(definition, from, Scanned { at, left, took: ended.since(started) });
         }
-        let mut claimed = Vec::new();
+        let mut claimed = ClaimedRuns::default();
         for row in &found {
-            if let Some(run) = decode(row, 0)? {
-                claimed.extend(self.decode_or_quarantine(run, row, at).await?);
+            let Some(run) = decode(row, 0)? else { continue };
+            if !claimed.first_entries.contains_key(&run) {
+                claimed.runs.extend(self.decode_or_quarantine(run, row, at).await?);
+            }
+            // If an entry is missing or unreadable, the worker reads the journal from there on.
+            let entries = claimed.first_entries.entry(run).or_default();
+            if let Ok(entry) = decode::<StoredEntry>(row, ENTRY_COLUMN)
+                && entry.sequence == entries.len() as u64 + 1
+            {
+                entries.push(entry);
             }
         }
         Ok(if fits { Some(claimed) } else { None })

@@ -102,6 +102,7 @@ wrap_store!(
         trait_default("forwarding it could renumber saved schedules"): runs_by_id, last_entries, open_runs;
         trait_default("it would fire in real time, and make schedules nondeterministic"): changed, news;
         trait_default("the simulator models early takeovers itself"): takes_over_early;
+        trait_default("it goes through `claim`"): claim_with_entries;
         trait_default("it reads through `registers`"): key_registers;
         trait_default("simulations use no step transactions, shards or failovers"):
             has_one_writer, transaction_warning, shards, shard_of_tenant, server_identity;

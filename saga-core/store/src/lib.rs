@@ -79,8 +79,8 @@ pub use operators::{
 pub use pagination::{after, filtered};
 pub use registers::RegisterStore;
 pub use rows::{
-    ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, OpenRuns, Page, Proposal, Quarantined,
-    ReviewRow, RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
+    ClaimFigures, Claimed, ClaimedRuns, DefinitionRow, Health, InboxItem, Lease, Notice, OpenRuns, Page, Proposal,
+    Quarantined, ReviewRow, RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
 };
 pub use run_pages::{RunPages, open_runs_of};
 pub use run_query::RunQuery;
@@ -202,6 +202,13 @@ pub trait Store: Any + Send + Sync {
     ///
     /// A run whose lease has expired is due. Ended runs, and runs in review with an empty inbox, are never due.
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;
+
+    /// Like [`Store::claim`], but may also return the first journal entries of the runs, which saves a round trip.
+    #[doc(hidden)]
+    fn claim_with_entries(&self, claim: Claim) -> StoreFuture<'_, ClaimedRuns> {
+        let claimed = self.claim(claim);
+        Box::pin(async move { Ok(claimed.await?.into()) })
+    }
 
     /// Completes when another process may have made runs due since this call, so that an idle worker need not wait for
     /// its next poll.

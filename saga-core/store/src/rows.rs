@@ -4,7 +4,7 @@ use saga_model::decide::State;
 use saga_model::definition::Fingerprint;
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Action, Reason};
-use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_model::run::{CallNumber, RunId, RunMap, Timestamp};
 use std::cmp::Reverse;
 use std::fmt;
 use std::time::Duration;
@@ -100,6 +100,22 @@ pub struct Claimed {
     pub due: Timestamp,
     /// The previous worker, if it died or its lease expired.
     pub lost_by: Option<WorkerId>,
+}
+
+/// The runs of a claim, and the journal entries that came with them.
+#[doc(hidden)]
+#[derive(Debug, Default)]
+pub struct ClaimedRuns {
+    /// The leased runs.
+    pub runs: Vec<Claimed>,
+    /// The first entries of some of these runs, without gaps.
+    pub first_entries: RunMap<Vec<StoredEntry>>,
+}
+
+impl From<Vec<Claimed>> for ClaimedRuns {
+    fn from(runs: Vec<Claimed>) -> ClaimedRuns {
+        ClaimedRuns { runs, first_entries: RunMap::default() }
+    }
 }
 
 /// A lease that a worker holds.

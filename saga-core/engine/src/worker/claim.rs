@@ -12,7 +12,7 @@ use crate::runtime::slots::{Opening, Slots};
 use crate::runtime::vitals::Request;
 use crate::storage::writer::Claimant;
 use saga_model::contract::duration::LONGEST;
-use saga_store::{Claim, Claimed, DefinitionRow, TenantLimits, limits};
+use saga_store::{Claim, Claimed, ClaimedRuns, DefinitionRow, TenantLimits, limits};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -225,18 +225,21 @@ impl<'a> Claims<'a> {
             after: self.after.clone(),
             limits,
         };
-        let claimed = with_lease_timeout(shared, shared.store.claim(claim)).await;
+        let claimed = with_lease_timeout(shared, shared.store.claim_with_entries(claim)).await;
         shared.vitals.observe(Request::Claim, &claimed);
-        let claimed = claimed.unwrap_or_else(|error| {
+        let ClaimedRuns { runs: claimed, mut first_entries } = claimed.unwrap_or_else(|error| {
             shared.losses.note_outage();
             warn_of_outage!(shared.warnings, %error, "could not claim runs; the worker tries again");
-            Vec::new()
+            ClaimedRuns::default()
         });
         self.is_behind = claimed.iter().any(|claimed| claimed.due.plus(MAX_DELAY) < claimed.at);
         let Some(last) = last_served(&claimed) else { return Taken::Nothing };
         self.after = last;
         let taken = if claimed.len() == limit { Taken::All } else { Taken::Part };
-        let leased_runs = claimed.into_iter().map(|claimed| LeasedRun::of(worker, claimed, requested_at, None));
+        let leased_runs = claimed.into_iter().map(|claimed| {
+            let prefix = first_entries.remove(&claimed.row.run).unwrap_or_default();
+            LeasedRun::of(worker, claimed, requested_at, None).with_prefix(prefix)
+        });
         tokio::spawn(resume_leased(worker.clone(), leased_runs.collect()));
         drop(pending);
         taken

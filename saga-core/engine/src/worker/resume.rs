@@ -66,6 +66,11 @@ impl LeasedRun {
     pub(super) fn with_prefix(self, prefix: Vec<StoredEntry>) -> LeasedRun {
         LeasedRun { prefix, ..self }
     }
+
+    /// Returns `false` if the run's driver is cached or is about to be, or its journal came with the claim.
+    fn needs_journal(&self) -> bool {
+        self.cached.is_none() && self.parking.is_none() && (self.prefix.len() as u64) < self.row.length
+    }
 }
 
 /// Returns the run's cached driver, unless it has entries that the store lacks.
@@ -94,8 +99,7 @@ pub(super) async fn resume_leased(worker: Worker, mut leased_runs: Vec<LeasedRun
     let shared = &worker.shared;
     let spawn = |run| drop(tokio::spawn(load_and_drive(worker.clone(), run)));
     let mut stuck: Vec<LeasedRun> = leased_runs.extract_if(.., |run| is_stuck(&run.row)).collect();
-    // A run whose driver is cached, or is about to be, needs no journal from the batch.
-    leased_runs.extract_if(.., |run| run.cached.is_some() || run.parking.is_some()).for_each(spawn);
+    leased_runs.extract_if(.., |run| !run.needs_journal()).for_each(spawn);
     while !leased_runs.is_empty() {
         let mut next: Vec<LeasedRun> = leased_runs.drain(..leased_runs.len().min(READ_BATCH)).collect();
         if next.len() > 1 {

@@ -24,7 +24,7 @@ pub use query::{Load, OpenReview, Query, Rows, SEARCHED_KINDS};
 pub use typed::{Responder, TypedLoad, TypedQuery};
 
 use crate::working::Changes;
-use crate::{Claim, Claimed, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
+use crate::{Claim, Claimed, ClaimedRuns, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
 use saga_model::run::{RunId, Timestamp};
 use std::fmt;
 use std::pin::{Pin, pin};
@@ -69,6 +69,13 @@ pub trait Backend: Send + Sync + 'static {
     /// To keep a jump of the clock from expiring all leases, compare their ends with the time from
     /// [`Pace::judged`](crate::Pace::judged).
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;
+
+    /// Like [`Backend::claim`], but may also return the first journal entries of the runs, which saves a round trip.
+    #[doc(hidden)]
+    fn claim_with_entries(&self, claim: Claim) -> StoreFuture<'_, ClaimedRuns> {
+        let claimed = self.claim(claim);
+        Box::pin(async move { Ok(claimed.await?.into()) })
+    }
 
     /// Extends the worker's leases: sets `due` of its runs to now plus `lease`. Sets the worker's `until` to the same
     /// time, unless it has deregistered. Returns the leases, in any order. This must not wait long for other writes.

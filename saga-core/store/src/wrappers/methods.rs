@@ -23,6 +23,7 @@ macro_rules! for_each_store_method {
             operations() -> Option<&dyn OperationStore>;
             begin_again(append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>>;
             claim(claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;
+            claim_with_entries(claim: Claim) -> StoreFuture<'_, ClaimedRuns>;
             changed() -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
             news() -> Option<RunUpdates>;
             renew(worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>>;

@@ -123,6 +123,10 @@ wrap_store!(
             shard_of_tenant;
     )]
     impl<O: Send + Sync + 'static> Store for InterceptedStore<O> {
+        fn claim_with_entries(&self, claim: Claim) -> StoreFuture<'_, ClaimedRuns> {
+            self.intercept("claim", move |store| store.claim_with_entries(claim))
+        }
+
         fn commit(&self, writes: Vec<Write>) -> CommitFuture<'_> {
             self.intercept("commit", move |store| self.interceptor.commit(store, writes))
         }

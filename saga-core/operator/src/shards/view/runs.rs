@@ -60,7 +60,7 @@ impl ShardedStore {
 
 wrap_store!(
     #[policies(
-        refuse(NO_WORKERS): enroll, leave, claim, renew, notices, notified, quarantine, sweep;
+        refuse(NO_WORKERS): enroll, leave, claim, claim_with_entries, renew, notices, notified, quarantine, sweep;
         trait_default("it reads through the methods below"):
             runs_by_id, ended, recent_open_runs, ended_reviews, descriptions, open_runs, supports;
         trait_default("only a worker calls it"):

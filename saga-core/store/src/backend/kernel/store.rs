@@ -12,12 +12,12 @@ use crate::backend::{Backend, Mutation, OpenReview, Query};
 use crate::fairness::in_claim_order;
 use crate::updates::updated_run;
 use crate::{
-    Append, BatchRow, Capability, Change, Changed, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow,
-    DescriptionRow, FailureReader, Health, InboxItem, Lease, ListedReview, MessageAction, MessageContent, NewRun,
-    Notice, OpenRuns, OperatorStateStore, OperatorStore, Page, PausedRow, QuarantineRequest, Quarantined, Refused,
-    RegisterStore, ReviewChange, ReviewFilter, ReviewQuery, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow,
-    RunUpdates, ScheduleRow, ScheduleStore, ScheduleWrite, StateChange, Store, StoreError, StoreFuture, StoredEntry,
-    UndeliveredRow, WorkerId, WorkerRow, Write, Written, find_reviews, limits, rules,
+    Append, BatchRow, Capability, Change, Changed, Claim, ClaimFigures, Claimed, ClaimedRuns, DeduplicationStore,
+    DefinitionRow, DescriptionRow, FailureReader, Health, InboxItem, Lease, ListedReview, MessageAction,
+    MessageContent, NewRun, Notice, OpenRuns, OperatorStateStore, OperatorStore, Page, PausedRow, QuarantineRequest,
+    Quarantined, Refused, RegisterStore, ReviewChange, ReviewFilter, ReviewQuery, ReviewRow, RunFilter, RunIdPattern,
+    RunQuery, RunRow, RunUpdates, ScheduleRow, ScheduleStore, ScheduleWrite, StateChange, Store, StoreError,
+    StoreFuture, StoredEntry, UndeliveredRow, WorkerId, WorkerRow, Write, Written, find_reviews, limits, rules,
 };
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
@@ -120,9 +120,15 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
+        then(self.claim_with_entries(claim), |claimed| Ok(claimed.runs))
+    }
+
+    fn claim_with_entries(&self, claim: Claim) -> StoreFuture<'_, ClaimedRuns> {
         let after = claim.after.clone();
         let claim = Claim { limit: capped(claim.limit), definitions: distinct(claim.definitions), ..claim };
-        then(self.backend.claim(claim), move |claimed| Ok(in_claim_order(claimed, &after)))
+        then(self.backend.claim_with_entries(claim), move |claimed| {
+            Ok(ClaimedRuns { runs: in_claim_order(claimed.runs, &after), ..claimed })
+        })
     }
 
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {

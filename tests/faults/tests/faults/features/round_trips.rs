@@ -144,6 +144,22 @@ fn a_parent_and_its_child_need_no_claim_and_no_read() {
     });
 }
 
+#[test]
+fn a_run_that_a_client_has_started_needs_no_read_on_postgres() {
+    only_on(&[Postgres], |store, remote| async move {
+        let ((_worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
+        requests.allows_claims.store(true, SeqCst);
+        let run = client.start(part("seat".to_owned())).await.unwrap().id();
+        assert_eq!(until_ended(&client, run).await, "completed");
+        assert_eq!(["journal", "journals"].map(|name| requests.count(name)), [0, 0]);
+
+        // A large input does not come with the claim.
+        let run = client.start(part("seat".repeat(5_000))).await.unwrap().id();
+        assert_eq!(until_ended(&client, run).await, "completed");
+        assert_eq!(requests.count("journal"), 1);
+    });
+}
+
 /// Commits the writes one by one, last first, and counts the journal entries that start a child.
 #[derive(Default)]
 struct Reversed(AtomicU32);
