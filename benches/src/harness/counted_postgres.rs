@@ -73,14 +73,12 @@ impl Server {
         let extensions = "CREATE EXTENSION pg_stat_statements; CREATE EXTENSION pg_walinspect";
         observer.batch_execute(extensions).await.map_err(|error| format!("{needs}: {error:?}"))?;
         let log_start = observer.query_one("SELECT pg_current_wal_flush_lsn()::text", &[]).await?.try_get(0)?;
-        Ok(Server { proxy: Proxy::start(cluster.port(), Duration::ZERO).await?, observer, log_start, cluster })
+        Ok(Server { proxy: Proxy::start_counting(cluster.port()).await?, observer, log_start, cluster })
     }
 
-    /// Adds a delay to each round trip of the connections that [`Server::url`] gives from now on. Call it before
-    /// opening any, because it also restarts the counts of statements and round trips.
-    pub(crate) async fn set_delay(&mut self, delay: Duration) -> Result<()> {
-        self.proxy = Proxy::start(self.cluster.port(), delay).await?;
-        Ok(())
+    /// Adds a delay to each round trip of the connections that [`Server::url`] gives.
+    pub(crate) fn set_delay(&self, delay: Duration) {
+        self.proxy.set_delay(delay);
     }
 
     /// Returns the URL for connections that bypass the proxy.
@@ -90,7 +88,7 @@ impl Server {
 
     /// Returns the URL for the connections to count.
     pub(crate) fn url(&self) -> String {
-        format!("postgres://postgres@127.0.0.1:{}/postgres?sslmode=disable", self.proxy.port())
+        self.proxy.postgres_url()
     }
 
     /// Returns the commits, statements, nested statements and round trips so far.

@@ -88,7 +88,7 @@ impl Database {
 }
 
 /// Starts MariaDB or MySQL with its default settings.
-fn start_mysql() -> Result<MySqlServer> {
+pub(crate) fn start_mysql() -> Result<MySqlServer> {
     // Only a started server tells which of the two it is. MySQL accepts MariaDB's settings, but not the reverse.
     let server = MySqlServer::with(&MARIADB_DEFAULTS)?;
     Ok(if server.is_mariadb() { server } else { MySqlServer::with(&MYSQL_DEFAULTS)? })

@@ -9,7 +9,7 @@ pub(crate) mod database;
 mod disk;
 pub(crate) mod driver;
 pub(crate) mod memory;
-mod proxy;
+pub(crate) mod proxy;
 pub(crate) mod report;
 pub(crate) mod selection;
 pub(crate) mod sqlite_counts;

@@ -1,17 +1,17 @@
-//! A proxy that counts statements and round trips in PostgreSQL's wire protocol, and can add network delay.
-//! It does not support TLS.
+//! A proxy that adds network delay, and can count statements and round trips in PostgreSQL's wire protocol.
+//!
+//! Each connection has its own threads. Tokio's timer would round a delay up to whole milliseconds, and tasks would
+//! compete with this library's worker but not with the workers of other engines, which are separate processes.
 
 use crate::Result;
-use std::io;
-use std::net::Ipv4Addr;
-use std::sync::Arc;
+use std::io::{self, BufReader, BufWriter, Read, Write};
+use std::net::{Ipv4Addr, Shutdown, TcpStream};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader, BufWriter};
-use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::mpsc::unbounded_channel;
+use std::sync::{Arc, mpsc};
+use std::thread;
+use std::time::{Duration, Instant};
+use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
-use tokio::time::Instant;
 
 #[derive(Debug, Default)]
 struct Counters {
@@ -19,34 +19,66 @@ struct Counters {
     round_trips: AtomicU64,
 }
 
-pub(super) struct Proxy {
+/// The state that all connections share.
+#[derive(Debug)]
+struct Link {
+    server: u16,
+    delay_micros: AtomicU64,
+    counters: Option<Counters>,
+}
+
+pub(crate) struct Proxy {
     port: u16,
-    counters: Arc<Counters>,
+    link: Arc<Link>,
     listener: JoinHandle<()>,
 }
 
 impl Proxy {
-    /// Forwards connections to a port on the loopback interface, and adds `delay` to each round trip.
-    pub(super) async fn start(server: u16, delay: Duration) -> Result<Proxy> {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
-        let (port, counters) = (listener.local_addr()?.port(), Arc::<Counters>::default());
-        let shared = counters.clone();
-        let listener = tokio::spawn(async move {
-            while let Ok((client, _)) = listener.accept().await {
-                // An error closes the connection, and the store reports that.
-                tokio::spawn(forward(client, server, delay, shared.clone()));
-            }
-        });
-        Ok(Proxy { port, counters, listener })
+    /// Forwards connections of any protocol to a port on the loopback interface.
+    pub(crate) async fn start(server: u16) -> Result<Proxy> {
+        Proxy::listen(server, None).await
     }
 
-    pub(super) fn port(&self) -> u16 {
+    /// Forwards connections to PostgreSQL, and counts their traffic. They must not use TLS.
+    pub(super) async fn start_counting(server: u16) -> Result<Proxy> {
+        Proxy::listen(server, Some(Counters::default())).await
+    }
+
+    async fn listen(server: u16, counters: Option<Counters>) -> Result<Proxy> {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+        let port = listener.local_addr()?.port();
+        let link = Arc::new(Link { server, delay_micros: AtomicU64::new(0), counters });
+        let shared = link.clone();
+        let listener = tokio::spawn(async move {
+            while let Ok((client, _)) = listener.accept().await {
+                let link = shared.clone();
+                // An error closes the connection, and the store reports that.
+                if let Ok(client) = client.into_std() {
+                    thread::spawn(move || forward(&client, &link));
+                }
+            }
+        });
+        Ok(Proxy { port, link, listener })
+    }
+
+    pub(crate) fn port(&self) -> u16 {
         self.port
     }
 
-    /// Returns the statements and the round trips so far.
+    /// Returns the URL of the PostgreSQL server behind this proxy.
+    pub(crate) fn postgres_url(&self) -> String {
+        format!("postgres://postgres@127.0.0.1:{}/postgres?sslmode=disable", self.port)
+    }
+
+    /// Sets the time that is added to each round trip, also on the open connections.
+    pub(crate) fn set_delay(&self, delay: Duration) {
+        self.link.delay_micros.store(u64::try_from(delay.as_micros()).unwrap_or(u64::MAX), Ordering::Relaxed);
+    }
+
+    /// Returns the statements and the round trips that were counted so far.
     pub(super) fn totals(&self) -> (u64, u64) {
-        (self.counters.statements.load(Ordering::Relaxed), self.counters.round_trips.load(Ordering::Relaxed))
+        let Some(counters) = &self.link.counters else { return (0, 0) };
+        (counters.statements.load(Ordering::Relaxed), counters.round_trips.load(Ordering::Relaxed))
     }
 }
 
@@ -56,56 +88,57 @@ impl Drop for Proxy {
     }
 }
 
-async fn forward(mut client: TcpStream, server: u16, delay: Duration, counters: Arc<Counters>) -> io::Result<()> {
-    let mut server = TcpStream::connect((Ipv4Addr::LOCALHOST, server)).await?;
+fn forward(mut client: &TcpStream, link: &Link) -> io::Result<()> {
+    let server = TcpStream::connect((Ipv4Addr::LOCALHOST, link.server))?;
+    client.set_nonblocking(false)?;
     client.set_nodelay(true)?;
     server.set_nodelay(true)?;
-    let ((from_client, to_client), (from_server, to_server)) = (client.split(), server.split());
-    tokio::select! {
-        sent = delay_requests(from_client, to_server, delay) => sent,
-        received = count_responses(from_server, to_client, &counters) => received,
-    }
+    thread::scope(|scope| {
+        let mut server = &server;
+        // The end of either direction closes the socket on which the other one is blocked.
+        scope.spawn(move || {
+            drop(delay_requests(client, server, &link.delay_micros));
+            drop(server.shutdown(Shutdown::Both));
+        });
+        let received = match &link.counters {
+            Some(counters) => count_responses(server, client, counters),
+            None => io::copy(&mut server, &mut client).map(drop),
+        };
+        drop(client.shutdown(Shutdown::Both));
+        received
+    })
 }
 
 /// Copies the client's bytes until the connection closes. Reading continues during the delay, so that pipelined
 /// requests wait concurrently, as they would on a network.
-async fn delay_requests(
-    mut client: impl AsyncRead + Unpin,
-    mut server: impl AsyncWrite + Unpin,
-    delay: Duration,
-) -> io::Result<()> {
-    if delay.is_zero() {
-        return tokio::io::copy(&mut client, &mut server).await.map(drop);
-    }
-    let (sender, mut in_transit) = unbounded_channel();
-    let read = async move {
-        let mut buffer = vec![0; 16_384];
-        while let length @ 1.. = client.read(&mut buffer).await? {
-            sender.send((Instant::now() + delay, buffer[..length].to_vec())).map_err(io::Error::other)?;
-        }
-        io::Result::Ok(())
-    };
-    let write = async {
-        while let Some((arrival, bytes)) = in_transit.recv().await {
-            tokio::time::sleep_until(arrival).await;
-            server.write_all(&bytes).await?;
+fn delay_requests(mut client: impl Read, mut server: impl Write + Send, delay_micros: &AtomicU64) -> io::Result<()> {
+    thread::scope(|scope| {
+        let (sender, in_transit) = mpsc::channel::<(Instant, Vec<u8>)>();
+        scope.spawn(move || {
+            for (arrival, bytes) in in_transit {
+                thread::sleep(arrival.saturating_duration_since(Instant::now()));
+                server.write_all(&bytes)?;
+            }
+            io::Result::Ok(())
+        });
+        let mut buffer = vec![0; 65_536];
+        while let length @ 1.. = client.read(&mut buffer)? {
+            let arrival = Instant::now() + Duration::from_micros(delay_micros.load(Ordering::Relaxed));
+            sender.send((arrival, buffer[..length].to_vec())).map_err(io::Error::other)?;
         }
         Ok(())
-    };
-    tokio::try_join!(read, write).map(drop)
+    })
 }
 
 /// Copies the server's messages until the connection closes. Each has a type byte, and a length that includes itself.
-async fn count_responses(
-    server: impl AsyncRead + Unpin,
-    client: impl AsyncWrite + Unpin,
-    counters: &Counters,
-) -> io::Result<()> {
+fn count_responses(server: impl Read, client: impl Write, counters: &Counters) -> io::Result<()> {
     let (mut server, mut client, mut body) = (BufReader::new(server), BufWriter::new(client), Vec::new());
     loop {
-        let (kind, length) = (server.read_u8().await?, server.read_u32().await?);
-        body.resize((length as usize).saturating_sub(4), 0);
-        server.read_exact(&mut body).await?;
+        let mut header = [0; 5];
+        server.read_exact(&mut header)?;
+        let [kind, length @ ..] = header;
+        body.resize((u32::from_be_bytes(length) as usize).saturating_sub(4), 0);
+        server.read_exact(&mut body)?;
         let counter = match kind {
             // A statement ends with `CommandComplete`, `ErrorResponse`, or `PortalSuspended` at a row limit.
             b'C' | b'E' | b's' => Some(&counters.statements),
@@ -116,11 +149,10 @@ async fn count_responses(
         if let Some(counter) = counter {
             counter.fetch_add(1, Ordering::Relaxed);
         }
-        client.write_u8(kind).await?;
-        client.write_u32(length).await?;
-        client.write_all(&body).await?;
+        client.write_all(&header)?;
+        client.write_all(&body)?;
         if server.buffer().is_empty() {
-            client.flush().await?;
+            client.flush()?;
         }
     }
 }
@@ -129,19 +161,29 @@ async fn count_responses(
 mod tests {
     use super::*;
 
-    #[tokio::test]
-    async fn delivers_delayed_requests_after_the_client_has_closed() {
-        let (started, delay, mut forwarded) = (Instant::now(), Duration::from_millis(5), Vec::new());
-        delay_requests(b"first".chain(&b" second"[..]), &mut forwarded, delay).await.unwrap();
-        assert_eq!(forwarded, b"first second");
-        assert!(started.elapsed() >= delay);
+    /// Yields one byte in each read.
+    struct Trickle<'a>(&'a [u8]);
+
+    impl Read for Trickle<'_> {
+        fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+            self.0.read(&mut buffer[..1])
+        }
     }
 
-    #[tokio::test]
-    async fn counts_messages_and_not_the_bytes_in_their_bodies() {
+    #[test]
+    fn delays_pipelined_requests_concurrently_and_delivers_them_after_the_client_has_closed() {
+        let (requests, mut forwarded) = (Vec::from_iter(0..200), Vec::new());
+        let (started, delay) = (Instant::now(), Duration::from_millis(50));
+        delay_requests(Trickle(&requests), &mut forwarded, &AtomicU64::new(50_000)).unwrap();
+        assert_eq!(forwarded, requests);
+        assert!((delay..100 * delay).contains(&started.elapsed()));
+    }
+
+    #[test]
+    fn counts_messages_and_not_the_bytes_in_their_bodies() {
         let messages = b"D\0\0\0\x07ZCZC\0\0\0\x0aBEGIN\0s\0\0\0\x04Z\0\0\0\x05I";
         let (counters, mut forwarded) = (Counters::default(), Vec::new());
-        let end = count_responses(&messages[..], &mut forwarded, &counters).await.unwrap_err();
+        let end = count_responses(&messages[..], &mut forwarded, &counters).unwrap_err();
         assert_eq!(end.kind(), io::ErrorKind::UnexpectedEof);
         assert_eq!(forwarded, messages);
         assert_eq!((counters.statements.into_inner(), counters.round_trips.into_inner()), (2, 1));

@@ -3,6 +3,7 @@
 use super::figure::{Count, per};
 use super::remote::BULK;
 use super::sagas::deposit;
+use super::site::NETWORK_DELAY;
 use super::trial::{Trial, poll};
 use crate::Result;
 use crate::harness::closed_loop::{self, Amount};
@@ -19,8 +20,8 @@ const WARM_UP_RUNS: u32 = 32;
 /// A worker counts as idle when it makes fewer round trips than this in this time.
 const IDLE: (u64, Duration) = (10, Duration::from_millis(400));
 
-pub(super) async fn count(trial: &mut Trial) -> Result<Vec<Count>> {
-    trial.site.add_network_delay().await?;
+pub(super) async fn count(trial: &Trial) -> Result<Vec<Count>> {
+    trial.site.set_delay(NETWORK_DELAY);
     let server = trial.site.postgres()?;
     let worker = trial.counted_worker().await?.saga::<deposit>().start().await?;
     let (client, accounts) = (trial.client.clone(), AtomicU32::new(0));

@@ -3,7 +3,9 @@
 use crate::Result;
 use crate::harness::counted_postgres::Server;
 use crate::harness::database::{self, Database, StoreKind};
+use crate::harness::proxy::Proxy;
 use crate::harness::sqlite_counts::{Counting, SqliteCounts};
+use saga_cluster::MySqlServer;
 use saga_core::operator::{Operator, OperatorClient, Principal, Role};
 use saga_core::store::OperatorStore;
 use saga_core::store::audit::{Actor, ActorKind};
@@ -20,7 +22,7 @@ const POSTGRES_SETTINGS: [&str; 2] = ["max_connections=1200", "autovacuum=off"];
 pub(super) enum Site {
     Sqlite { database: Database, _counting: Counting },
     Postgres(Box<Server>),
-    MySql(Database),
+    MySql { database: Database, proxy: Proxy },
 }
 
 impl Site {
@@ -28,7 +30,10 @@ impl Site {
         Ok(match kind {
             StoreKind::Sqlite => Site::Sqlite { database: Database::new(kind)?, _counting: Counting::start() },
             StoreKind::Postgres => Site::Postgres(Box::new(Server::start(&POSTGRES_SETTINGS).await?)),
-            StoreKind::MySql => Site::MySql(Database::new(kind)?),
+            StoreKind::MySql => {
+                let server = database::start_mysql()?;
+                Site::MySql { proxy: Proxy::start(server.port()).await?, database: Database::MySql(server) }
+            }
             StoreKind::Memory => return Err("the memory store has no counters".into()),
         })
     }
@@ -44,23 +49,25 @@ impl Site {
     pub(super) async fn open(&self) -> Result<Arc<dyn OperatorStore>> {
         match self {
             Site::Postgres(server) => database::open(&server.direct_url()).await,
-            Site::Sqlite { database, .. } | Site::MySql(database) => database.open().await,
+            Site::Sqlite { database, .. } | Site::MySql { database, .. } => database.open().await,
         }
     }
 
-    /// Like [`Site::open`], but connects to PostgreSQL through the counting proxy.
+    /// Like [`Site::open`], but connects to a server through its proxy.
     pub(super) async fn open_counted(&self) -> Result<Arc<dyn OperatorStore>> {
         match self {
             Site::Postgres(server) => database::open(&server.url()).await,
-            _ => self.open().await,
+            Site::MySql { proxy, .. } => database::open(&MySqlServer::url_at(proxy.port(), "shop")).await,
+            Site::Sqlite { .. } => self.open().await,
         }
     }
 
-    /// Adds [`NETWORK_DELAY`] for the stores that [`Site::open_counted`] opens from now on.
-    pub(super) async fn add_network_delay(&mut self) -> Result<()> {
+    /// Sets the time that is added to each round trip of the stores from [`Site::open_counted`]. SQLite has none.
+    pub(super) fn set_delay(&self, delay: Duration) {
         match self {
-            Site::Postgres(server) => server.set_delay(NETWORK_DELAY).await,
-            _ => Err("a network delay needs PostgreSQL".into()),
+            Site::Postgres(server) => server.set_delay(delay),
+            Site::MySql { proxy, .. } => proxy.set_delay(delay),
+            Site::Sqlite { .. } => {}
         }
     }
 
@@ -77,7 +84,7 @@ impl Site {
         match self {
             Site::Sqlite { .. } => Ok(SqliteCounts::now().statements),
             Site::Postgres(server) => Ok(server.traffic().0),
-            Site::MySql(database) => {
+            Site::MySql { database, .. } => {
                 let mut connection = MySqlConnection::connect(&database.address()?).await?;
                 let row = sqlx::raw_sql("SHOW GLOBAL STATUS LIKE 'Questions'").fetch_one(&mut connection).await?;
                 connection.close().await?;
@@ -94,7 +101,7 @@ impl Site {
                 Ok(Some(rusqlite::Connection::open(database.address()?)?.query_row(size, [], |row| row.get(0))?))
             }
             Site::Postgres(server) => server.table_bytes().await.map(Some),
-            Site::MySql(_) => Ok(None),
+            Site::MySql { .. } => Ok(None),
         }
     }
 }

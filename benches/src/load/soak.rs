@@ -93,8 +93,8 @@ pub(super) async fn run(options: &Options) -> Result<Vec<Interval>> {
     let length = options.seconds.unwrap_or(LENGTH);
     let intervals = u32::try_from(length.as_secs())?.clamp(1, INTERVALS);
     let period = length / intervals;
-    let mut server = Server::start(&[]).await?;
-    server.set_delay(NETWORK_DELAY).await?;
+    let server = Server::start(&[]).await?;
+    server.set_delay(NETWORK_DELAY);
     let url = server.url();
     // The client shape uses the saga of the plain shape.
     let shapes = Shape::ALL.into_iter().filter(|shape| *shape != Shape::Client);

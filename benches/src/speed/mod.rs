@@ -24,14 +24,14 @@ enum Case {
 }
 
 impl Case {
-    /// Returns the words for `--only`: the table, shape, store, concurrency and peer.
-    fn name(&self) -> [String; 5] {
-        let words: [&dyn Display; 5] = match self {
-            Case::Bare((store, at_once)) => [&"bare", &Shape::Plain, store, at_once, &""],
-            Case::Shapes(case) => [&"shapes", &case.shape, &case.store, &case.at_once, &""],
-            Case::Counts(case) => [&"counts", &case.shape, &case.store, &case.at_once, &""],
-            Case::Items((store, items)) => [&"items", items, store, &"", &""],
-            Case::Peers((peer, case)) => [&"peers", &case.shape, &case.store, &case.at_once, peer],
+    /// Returns the words for `--only`: the table, shape, store, concurrency, peer and delay.
+    fn name(&self) -> [String; 6] {
+        let words: [&dyn Display; 6] = match self {
+            Case::Bare((store, at_once)) => [&"bare", &Shape::Plain, store, at_once, &"", &""],
+            Case::Shapes(case) => [&"shapes", &case.shape, &case.store, &case.at_once, &"", &""],
+            Case::Counts(case) => [&"counts", &case.shape, &case.store, &case.at_once, &"", &""],
+            Case::Items((store, items)) => [&"items", items, store, &"", &"", &""],
+            Case::Peers((peer, delay, case)) => [&"peers", &case.shape, &case.store, &case.at_once, peer, delay],
         };
         words.map(ToString::to_string)
     }
@@ -53,9 +53,11 @@ impl Plan {
         all.extend(shapes::cases().map(Case::Shapes));
         all.extend(counts::cases().map(Case::Counts));
         all.extend(items::cases().map(Case::Items));
+        let is_named =
+            |(peer, delay, _): peers::Case| options.only.has(&peer.to_string()) || options.only.has(&delay.to_string());
         if options.peers {
             all.extend(peers::cases().map(Case::Peers));
-        } else if options.only.has("peers") || peers::cases().any(|(peer, _)| options.only.has(&peer.to_string())) {
+        } else if options.only.has("peers") || peers::cases().any(is_named) {
             return Err("--only selects a peer, which needs --peers".into());
         }
         let has_any = |tables: &[&str]| tables.iter().any(|table| options.only.has(table));

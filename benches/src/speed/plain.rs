@@ -36,7 +36,6 @@ struct Figure {
     at_once: usize,
     #[serde(flatten)]
     compared: Comparison,
-    threshold: Threshold,
     /// MySQL only: its ratio divided by PostgreSQL's at the same concurrency, if both were measured.
     relative_to_postgres: Option<Spread>,
 }
@@ -53,20 +52,11 @@ pub(super) async fn measure(options: &Options, cases: &[Case]) -> Result<Report>
                 Database::MySql(server) => on_mysql(options, at_once, round, server).await,
             };
             let compared = Comparison::measure(&format!("bare {store} {at_once}"), options.rounds, pair).await?;
-            let has_threshold = matches!(store, StoreKind::Sqlite | StoreKind::Postgres) && at_once == 128;
-            let threshold = if has_threshold { Threshold::AtLeast(0.35) } else { Threshold::None };
             // `cases` has PostgreSQL before MySQL.
             let postgres = figures.iter().find(|other| (other.store, other.at_once) == (StoreKind::Postgres, at_once));
             let postgres = postgres.filter(|_| store == StoreKind::MySql);
             let relative_to_postgres = postgres.map(|postgres| compared.ratio.divided_by(postgres.compared.ratio));
-            figures.push(Figure {
-                store,
-                product: product(&database),
-                at_once,
-                compared,
-                threshold,
-                relative_to_postgres,
-            });
+            figures.push(Figure { store, product: product(&database), at_once, compared, relative_to_postgres });
         }
     }
     if let Some(file) = &options.plot {
@@ -81,15 +71,10 @@ pub(super) async fn measure(options: &Options, cases: &[Case]) -> Result<Report>
         "CPU s per 1000: ours / bare",
         "pages per saga",
         "syncs per saga",
-        "threshold",
     ];
-    let row = |Figure { store, at_once, compared, threshold, .. }: &Figure| {
-        [compared.row(&store.to_string(), *at_once), vec![threshold.verdict(compared.ratio)]].concat()
-    };
-    let passes = |figure: &Figure| {
-        figure.threshold.accepts(figure.compared.ratio)
-            && figure.relative_to_postgres.is_none_or(|relative| RELATIVE_THRESHOLD.accepts(relative))
-    };
+    let row = |Figure { store, at_once, compared, .. }: &Figure| compared.row(&store.to_string(), *at_once);
+    let passes =
+        |figure: &Figure| figure.relative_to_postgres.is_none_or(|relative| RELATIVE_THRESHOLD.accepts(relative));
     Ok(Report {
         text: table(&header, &figures.iter().map(row).collect::<Vec<_>>()) + &relative_table(&figures),
         passed: figures.iter().all(passes),

@@ -122,11 +122,12 @@ async fn measure_group(options: &Options, group: &[Case]) -> Result<Vec<Figure>>
         cases.push(plain);
     }
     let database = Database::new(plain.store)?;
+    let address = database.address()?;
     let mut measured: BTreeMap<Case, Vec<Measurement>> = BTreeMap::new();
     for round in 0..options.rounds {
         for case in in_order_of(round, &cases) {
             let measurement =
-                deployment::measure(&database, case.shape, case.at_once, options.length / 5, options.length).await?;
+                deployment::measure(&address, case.shape, case.at_once, options.length / 5, options.length).await?;
             eprintln!("shapes {}: {:.0} sagas/s", case.cells().join(" "), measurement.rate);
             measured.entry(case).or_default().push(measurement);
         }

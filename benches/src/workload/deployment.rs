@@ -28,8 +28,12 @@ impl Deployment {
 
     /// Starts a deployment whose database work is counted. `address` may be that of a proxy.
     pub(crate) async fn start_counted(address: &str, shape: Shape, at_once: usize) -> Result<Deployment> {
+        Deployment::start_at(address, shape, at_once, true).await
+    }
+
+    async fn start_at(address: &str, shape: Shape, at_once: usize, is_counted: bool) -> Result<Deployment> {
         let engine = Arc::new(shape.engine(database::open(address).await?, at_once).await?);
-        let client = if shape == Shape::Client { Some(client::spawn(address, true).await?) } else { None };
+        let client = if shape == Shape::Client { Some(client::spawn(address, is_counted).await?) } else { None };
         Ok(Deployment { shape, at_once, engine, client })
     }
 
@@ -74,13 +78,13 @@ pub(crate) fn warm_up_load(at_once: usize, length: Duration) -> (usize, Amount) 
 
 /// Measures a shape on a new worker, after a warm-up.
 pub(crate) async fn measure(
-    database: &Database,
+    address: &str,
     shape: Shape,
     at_once: usize,
     warm_up: Duration,
     length: Duration,
 ) -> Result<Measurement> {
-    let mut deployment = Deployment::start(database, shape, at_once).await?;
+    let mut deployment = Deployment::start_at(address, shape, at_once, false).await?;
     deployment.warm_up(warm_up).await?;
     let measured = Measurement::of(deployment.run(Amount::lasting(length))).await;
     deployment.stop().await;

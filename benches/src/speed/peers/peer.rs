@@ -1,10 +1,11 @@
 //! The peers: which shapes each has, and how it is installed and started.
 
+use super::network::{Delay, DistantDatabase};
 use super::restate::Restate;
 use super::{install, temporal};
 use crate::Result;
 use crate::harness::closed_loop::{Amount, Timings};
-use crate::harness::database::{Database, StoreKind};
+use crate::harness::database::StoreKind;
 use crate::harness::driver::Driver;
 use crate::workload::shapes::Shape;
 use serde::Serialize;
@@ -58,7 +59,7 @@ impl Peer {
     }
 
     /// Starts the installed peer on an empty database.
-    pub(super) async fn start(self, store: StoreKind) -> Result<Running> {
+    pub(super) async fn start(self, store: StoreKind, delay: Delay) -> Result<Running> {
         let (address, backend) = match self {
             Peer::Restate => return Ok(Running::Restate(Restate::start().await?)),
             Peer::Temporal => {
@@ -66,7 +67,7 @@ impl Peer {
                 (server.address.clone(), Backend::Temporal { _server: server })
             }
             Peer::Dbos | Peer::Durare => {
-                let database = Database::new(store)?;
+                let database = DistantDatabase::new(store, delay).await?;
                 (database.address()?, Backend::Database { _database: database })
             }
         };
@@ -124,7 +125,7 @@ pub(super) struct Programs {
 }
 
 enum Backend {
-    Database { _database: Database },
+    Database { _database: DistantDatabase },
     Temporal { _server: temporal::Server },
 }
 
