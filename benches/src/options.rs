@@ -33,10 +33,11 @@ Words of one kind are alternatives. The words of speed and profile are:
     store          memory, sqlite, postgres, mysql
     concurrency    1, 16, 128 (bare); 1, 64 (shapes); 2000 (realistic)
     peer           dbos, durare, restate, temporal
+    delay          0ms, 1ms, 5ms (peers: the time that is added to each round trip to PostgreSQL)
 profile takes one shape (default plain) and one store (default memory).
 
 The words of load are the stores sqlite, postgres and mysql, and these scenarios:
-    all stores     backlog, hang, queue, rate, payroll, payload
+    all stores     backlog, hang, queue, rate, limit, overload, share, poison, fallback, refund, payroll, payload
     postgres       keys, tenants, snapshot, history, fleet; soak, which runs only if it is named
 
 The store mysql runs on MariaDB, or on the `mysqld` whose path is in SAGA_MYSQL. The tables counts and peers do not

@@ -5,16 +5,19 @@
 //! count so far.
 
 mod backlog;
+mod breaker;
 mod claims;
 mod figure;
 mod fleet;
 mod hang;
 mod history;
 mod keys;
+mod limit;
 mod payload;
 mod payroll;
 mod queue;
 mod rate;
+mod refund;
 mod remote;
 mod sagas;
 mod scenario;
@@ -78,8 +81,8 @@ fn select(options: &Options) -> Result<Vec<(Option<&'static Scenario>, StoreKind
 async fn compare_sizes(options: &Options, scenario: &Scenario, store: StoreKind) -> Result<Vec<Figure>> {
     let (name, sizes) = (scenario.name, scenario.sizes.scaled(options.runs));
     let count = async |index: usize| {
-        let mut trial = Trial::new(store, sizes[index], TIMEOUTS[index], options.seconds).await?;
-        let counts = tokio::time::timeout(STUCK_AFTER, (scenario.count)(&mut trial)).await;
+        let trial = Trial::new(store, sizes[index], TIMEOUTS[index], options.seconds).await?;
+        let counts = tokio::time::timeout(STUCK_AFTER, (scenario.count)(&trial)).await;
         let counts = counts.map_err(|_| format!("it did not end within {STUCK_AFTER:?}"))??;
         counts.iter().for_each(|count| eprintln!("{name} {store} {}: {}: {}", sizes[index], count.what, count.value));
         Result::<_>::Ok(counts)

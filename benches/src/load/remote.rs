@@ -11,6 +11,9 @@ pub(super) const BULK: &str = "bulk";
 /// The label of requests that are never answered.
 pub(super) const HANGING: &str = "hanging";
 
+/// The label of requests that [`Remote::try_serve`] always fails.
+pub(super) const FAILING: &str = "failing";
+
 #[derive(Debug, Default)]
 pub(super) struct Remote(Mutex<State>);
 
@@ -39,6 +42,11 @@ impl Remote {
         if !delay.is_zero() {
             tokio::time::sleep(delay).await;
         }
+    }
+
+    pub(super) async fn try_serve(&self, label: &str) -> Result<(), PlainFailure> {
+        self.serve(label).await;
+        if label == FAILING { Err(PlainFailure::transient("503")) } else { Ok(()) }
     }
 
     /// Records a request, and returns the delay of its response.

@@ -1,7 +1,7 @@
 //! The sagas of the scenarios. Most pass a label to the mock remote service, which counts requests by label.
 
-use super::remote::Remote;
-use saga_core::{Limit, PlainFailure, Saga, Signal, StepCx, all, saga, signal, step};
+use super::remote::{BULK, FAILING, Remote};
+use saga_core::{Breaker, Limit, PlainFailure, Saga, Signal, StepCx, all, saga, signal, step};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,6 +10,13 @@ use std::time::Duration;
 pub(super) const RATE: u32 = 5;
 
 const PROVIDER: Limit = Limit::named("provider").rate(RATE, Duration::from_secs(1));
+
+/// The requests that [`pooled`](enum@pooled) may have in flight.
+pub(super) const PERMITS: u32 = 5;
+
+const POOL: Limit = Limit::named("pool").max_concurrent(PERMITS);
+
+const GATEWAY: Breaker = Breaker::named("gateway");
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub(super) struct Proceed;
@@ -78,6 +85,69 @@ async fn send_limited(cx: &StepCx<Arc<Remote>>, label: &str) -> Result<(), Plain
 #[saga(version = 1, owner = "benches")]
 pub(super) async fn rate_limited(cx: &mut Saga, label: String) -> Result<(), PlainFailure> {
     send_limited(cx, &label).await?;
+    Ok(())
+}
+
+#[step(no_undo, idempotent, limit = POOL)]
+async fn send_pooled(cx: &StepCx<Arc<Remote>>, label: &str) -> Result<(), PlainFailure> {
+    cx.env().serve(label).await;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "benches")]
+pub(super) async fn pooled(cx: &mut Saga, label: String) -> Result<(), PlainFailure> {
+    send_pooled(cx, &label).await?;
+    Ok(())
+}
+
+#[step(no_undo, idempotent, breaker = GATEWAY)]
+async fn submit(cx: &StepCx<Arc<Remote>>, label: &str) -> Result<(), PlainFailure> {
+    cx.env().try_serve(label).await
+}
+
+#[saga(version = 1, owner = "benches")]
+pub(super) async fn submission(cx: &mut Saga, label: String) -> Result<(), PlainFailure> {
+    submit(cx, &label).await?;
+    Ok(())
+}
+
+#[step(irreversible, idempotent, once(payment = _order), breaker = GATEWAY, timeout = "5s", total_timeout = "20s")]
+async fn pay_main(cx: &StepCx<Arc<Remote>>, _order: u32) -> Result<(), PlainFailure> {
+    cx.env().try_serve(FAILING).await
+}
+
+#[step(irreversible, idempotent, once(payment = _order))]
+async fn pay_backup(cx: &StepCx<Arc<Remote>>, _order: u32) -> Result<(), PlainFailure> {
+    cx.env().try_serve(BULK).await
+}
+
+/// Falls back to a second provider, because the first one always fails.
+#[saga(version = 1, owner = "benches")]
+pub(super) async fn payment(cx: &mut Saga, number: u32) -> Result<(), PlainFailure> {
+    if pay_main(cx, number).await.is_err() {
+        pay_backup(cx, number).await?;
+    }
+    Ok(())
+}
+
+#[step(compensable(undo = give_back), idempotent, once(coupon = _coupon))]
+async fn redeem(cx: &StepCx<Arc<Remote>>, _coupon: u32, label: &str) -> Result<(), PlainFailure> {
+    cx.env().try_serve(label).await
+}
+async fn give_back(
+    _cx: &StepCx<Arc<Remote>>,
+    _coupon: u32,
+    _label: &str,
+    _made: Option<&()>,
+) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+/// Redeems a coupon, and stays open until a signal arrives.
+#[saga(version = 1, owner = "benches")]
+pub(super) async fn coupon_checkout(cx: &mut Saga, coupon: u32, label: String) -> Result<(), PlainFailure> {
+    redeem(cx, coupon, &label).await?;
+    signal::<Proceed>(cx).forever().await;
     Ok(())
 }
 

@@ -2,7 +2,7 @@
 
 use super::figure::Count;
 use super::trial::Trial;
-use super::{backlog, claims, fleet, hang, history, keys, payload, payroll, queue, rate};
+use super::{backlog, breaker, claims, fleet, hang, history, keys, limit, payload, payroll, queue, rate, refund};
 use crate::Result;
 use crate::harness::database::StoreKind;
 use crate::options::DEFAULT_RUNS;
@@ -16,7 +16,7 @@ pub(super) struct Scenario {
     pub(super) stores: &'static [StoreKind],
     pub(super) sizes: Sizes,
     /// Runs the scenario. It returns the same counts, in the same order, at each size.
-    pub(super) count: fn(&mut Trial) -> Counting<'_>,
+    pub(super) count: fn(&Trial) -> Counting<'_>,
 }
 
 const ANY: &[StoreKind] = &StoreKind::DURABLE;
@@ -24,7 +24,10 @@ const ANY: &[StoreKind] = &StoreKind::DURABLE;
 /// Only PostgreSQL's buffers and round trips are counted.
 const POSTGRES: &[StoreKind] = &[StoreKind::Postgres];
 
-pub(super) static ALL: [Scenario; 12] = [
+/// Fewer runs would all be served before the count ends.
+const LIMIT_BACKLOG: Sizes = Sizes { least: 400, ..Sizes::new(1_000, 20_000) };
+
+pub(super) static ALL: [Scenario; 19] = [
     Scenario {
         name: "backlog",
         stores: ANY,
@@ -51,6 +54,43 @@ pub(super) static ALL: [Scenario; 12] = [
         sizes: Sizes { least: 50, ..Sizes::new(2_000, 20_000) },
         count: |trial| Box::pin(rate::count(trial)),
     },
+    Scenario {
+        name: "limit",
+        stores: ANY,
+        sizes: LIMIT_BACKLOG,
+        count: |trial| Box::pin(limit::with_distant_database(trial)),
+    },
+    Scenario {
+        name: "overload",
+        stores: ANY,
+        sizes: LIMIT_BACKLOG,
+        count: |trial| Box::pin(limit::with_overload(trial)),
+    },
+    Scenario {
+        name: "share",
+        stores: ANY,
+        sizes: Sizes { least: 100, ..Sizes::new(500, 5_000) },
+        count: |trial| Box::pin(limit::with_two_tenants(trial)),
+    },
+    Scenario {
+        name: "poison",
+        stores: ANY,
+        sizes: Sizes::new(10, 100),
+        count: |trial| Box::pin(breaker::with_poison_orders(trial)),
+    },
+    Scenario {
+        name: "poison",
+        stores: ANY,
+        sizes: Sizes::new(50, 500),
+        count: |trial| Box::pin(breaker::with_expired_key(trial)),
+    },
+    Scenario {
+        name: "fallback",
+        stores: ANY,
+        sizes: Sizes::new(120, 1_200),
+        count: |trial| Box::pin(breaker::with_fallback(trial)),
+    },
+    Scenario { name: "refund", stores: ANY, sizes: Sizes::new(20, 200), count: |trial| Box::pin(refund::count(trial)) },
     Scenario {
         name: "tenants",
         stores: POSTGRES,

@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 /// The fields drop in order, so the connections close before their database.
 pub(super) struct Trial {
+    kind: StoreKind,
     pub(super) size: u32,
     /// The longest wait for something that should happen.
     pub(super) timeout: Duration,
@@ -46,7 +47,12 @@ impl Trial {
         let site = Site::new(kind).await?;
         let store = site.open().await?;
         let client = Client::new(store.clone());
-        Ok(Trial { size, timeout, longest_period, remote: Arc::default(), store, client, site })
+        Ok(Trial { kind, size, timeout, longest_period, remote: Arc::default(), store, client, site })
+    }
+
+    /// Creates a trial like this one, with its own database and remote service.
+    pub(super) async fn another(&self) -> Result<Trial> {
+        Trial::new(self.kind, self.size, self.timeout, self.longest_period).await
     }
 
     /// Returns the length of a period of observation, which `--seconds` can shorten.
@@ -59,7 +65,7 @@ impl Trial {
         Ok(Engine::builder(self.site.open().await?, self.remote.clone()))
     }
 
-    /// Like [`Trial::worker`], but connects to PostgreSQL through the counting proxy.
+    /// Like [`Trial::worker`], but connects to a server through its proxy.
     pub(super) async fn counted_worker(&self) -> Result<EngineBuilder<Arc<Remote>>> {
         Ok(Engine::builder(self.site.open_counted().await?, self.remote.clone()))
     }
