@@ -41,6 +41,9 @@ super::cases! {
     "a review has at most one proposal at a time", propose =>
         ["done", "1 for ops, abandon proposed by anna", "review 1 already requested by anna", "done", "1 for ops",
          "review 1 has nothing proposed", "done"];
+    "an assignee or a proposal takes its own review, until it is removed", taken =>
+        ["assigned true", "others as before true", "unassigned as before true", "proposed true",
+         "withdrawn as before true"];
     "a decision removes its review's proposal", decided =>
         ["done", "done", "1 for ops", "review 1 already requested by anna"];
     "a quarantine review loses its assignee when it is reopened", quarantined_again =>
@@ -248,6 +251,25 @@ async fn propose(bench: &Bench) -> Lines {
         bench.act(withdrawal, record.clone()).await?,
         bench.act(proposal(run), record).await?,
     ])
+}
+
+/// A store may count every review as taken, as the default of `Store::is_review_taken` does.
+async fn taken(bench: &Bench) -> Lines {
+    let run = bench.with_reviews("a", &[1, 2]).await?;
+    let other = bench.with_reviews("b", &[1]).await?;
+    let is_taken = |run, review| bench.store.is_review_taken(run, review);
+    let before = is_taken(run, 1).await?;
+    assign_to(bench, run, 1, Some("bert")).await?;
+    let mut lines = vec![format!("assigned {}", is_taken(run, 1).await?)];
+    let others = [is_taken(run, 2).await?, is_taken(other, 1).await?];
+    lines.push(format!("others as before {}", others == [before; 2]));
+    assign_to(bench, run, 1, None).await?;
+    lines.push(format!("unassigned as before {}", is_taken(run, 1).await? == before));
+    bench.act(proposal(run), audit_record("propose", Some(run))).await?;
+    lines.push(format!("proposed {}", is_taken(run, 1).await?));
+    bench.act(Change::Withdraw { run, review: 1 }, audit_record("withdraw", Some(run))).await?;
+    lines.push(format!("withdrawn as before {}", is_taken(run, 1).await? == before));
+    Ok(lines)
 }
 
 async fn decided(bench: &Bench) -> Lines {
