@@ -499,7 +499,7 @@ impl<'a> Driver<'a> {
         are_all_idle
     }
 
-    /// Whether the run's review is about a wait for another run, and so may close without a person.
+    /// Whether the run's review is about a long wait, and so may close without a person.
     async fn may_close_own_review(&self, row: &RunRow) -> bool {
         let is_about_wait = |run: &Run| long_waits::under_review(run).is_some();
         row.quarantined.is_none() && self.context.with_run(row.run, is_about_wait).await.unwrap_or(false)

@@ -13,21 +13,21 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-const PROVIDER: Breaker = Breaker::named("provider");
+pub(super) const PROVIDER: Breaker = Breaker::named("provider");
 
 /// A service that always fails the requests named `bad`.
 #[derive(Clone, Default)]
 pub struct Provider(Arc<Mutex<Requests>>);
 
 #[derive(Default)]
-struct Requests {
-    log: Vec<(String, Instant)>,
+pub(super) struct Requests {
+    pub(super) log: Vec<(String, Instant)>,
     /// It also fails a request that follows this many others within a second.
-    capacity: Option<usize>,
+    pub(super) capacity: Option<usize>,
 }
 
 impl Provider {
-    async fn call(&self, name: &str) -> Result<(), PlainFailure> {
+    pub(super) async fn call(&self, name: &str) -> Result<(), PlainFailure> {
         let is_overloaded = {
             let mut requests = self.0.lock().unwrap();
             let recent = requests.log.iter().rev().take_while(|(_, at)| at.elapsed() < seconds(1)).count();
@@ -86,17 +86,17 @@ pub async fn delivery(cx: &mut Saga) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-struct Site {
-    store: Arc<MemoryStore>,
+pub(super) struct Site {
+    pub(super) store: Arc<MemoryStore>,
     provider: Provider,
 }
 
 impl Site {
-    fn new() -> Site {
+    pub(super) fn new() -> Site {
         Site { store: virtual_store(), provider: Provider::default() }
     }
 
-    fn builder(&self) -> EngineBuilder<Provider> {
+    pub(super) fn builder(&self) -> EngineBuilder<Provider> {
         let builder = Engine::builder(self.store.clone(), self.provider.clone());
         builder.saga::<submission>().saga::<payment>().saga::<purchase>().saga::<delivery>()
     }
@@ -105,22 +105,22 @@ impl Site {
         self.builder().default_retry(retry).start().await.unwrap()
     }
 
-    fn requests(&self) -> MutexGuard<'_, Requests> {
+    pub(super) fn requests(&self) -> MutexGuard<'_, Requests> {
         self.provider.0.lock().unwrap()
     }
 
-    async fn count(&self, state: State) -> usize {
+    pub(super) async fn count(&self, state: State) -> usize {
         let filter = RunFilter { states: vec![state], ..RunFilter::default() };
         self.store.query_runs(filter.into(), Page::first(1_000)).await.unwrap().len()
     }
 
-    async fn perform(&self, action: OperatorAction) {
+    pub(super) async fn perform(&self, action: OperatorAction) {
         let actor = Actor { id: "anna".to_owned(), name: "Anna".to_owned(), kind: ActorKind::Person };
         let admin = Principal { actor, role: Role::Admin, payloads: false, origin: "a test".to_owned() };
         OperatorClient::new(self.store.clone()).operator(admin).perform(&action, "planned").await.unwrap().unwrap();
     }
 
-    async fn maintain(&self, duration: Duration) {
+    pub(super) async fn maintain(&self, duration: Duration) {
         self.perform(OperatorAction::SetMaintenance { breaker: "provider".to_owned(), duration: Some(duration) }).await;
         pass(6).await;
     }

@@ -1,5 +1,6 @@
 //! Behaviour under load: backlogs, hanging services, long queues and long journals. All of it is judged by counts.
 
+pub mod breaker_reviews;
 pub mod breakers;
 pub mod fan_outs;
 pub mod gauges;

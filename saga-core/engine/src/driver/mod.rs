@@ -284,7 +284,7 @@ impl RunDriver {
             }
             Next::Suspend { until } => {
                 self.leave_limit_queues(shared);
-                Some(WaitFor::Until(until))
+                Some(WaitFor::Until(self.spread_look(shared, until)))
             }
             Next::Blocked { on: Blocker::Limits(attempts), until } => {
                 self.request_permits(shared, &attempts);

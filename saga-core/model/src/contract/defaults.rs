@@ -14,6 +14,7 @@ use super::{Idempotency, StepContract};
 /// | an undo | 25 seconds | 12 to 24 hours |
 /// | a check | 13 minutes | 12 to 24 hours |
 /// | a call waits at an open circuit breaker for | 2 hours | 24 hours |
+/// | the review that then opens | waits for a decision | closes when the service is back, unless a person has taken it |
 /// | a step that waits there for its `total_timeout` before its first attempt | keeps waiting | fails, unless it is `retriable` |
 /// | the requests of one step that a run has in flight, without a `limit` or a larger `at most` | any number | 128 |
 /// | a step, a check or an undo that has been failing for 3 minutes | causes no notice | causes one notice for all its runs, which stay `retrying` |

@@ -1,16 +1,19 @@
-//! Waits for something that another run holds: an `exclusive` key or a `once` claim. They all follow two rules:
+//! Long waits: for an `exclusive` key, for a `once` claim, or at a circuit breaker. They all follow two rules:
 //!
 //! 1. **A wait that stands still opens a review.** It stands still once one holder has kept the run waiting for
-//!    an hour. A queue that moves opens none, however long it is.
+//!    an hour, or a breaker for its `max_wait`. A queue that moves opens none, however long it is.
 //! 2. **The run goes on looking while that review is open.** When the cause has gone, it answers the review with
 //!    `retry`, unless a person has taken it.
 //!
-//! That `retry` goes through the inbox like a person's. The store therefore accepts only one of the two, and workers of
-//! earlier releases can read the journal.
+//! That `retry` goes through the inbox like a person's, so the store accepts only one of the two. Neither grants
+//! anything: the call goes on where it was, and all rules of its step apply again.
+//!
+//! A queue at a limit stands still after the same hour. Its runs get no reviews: the engine reports one incident.
 
+use crate::decide::inputs::permits::OpenBreaker;
 use crate::decide::{Blocker, Next, Situation};
 use crate::exchange::Code;
-use crate::journal::{ClaimStatus, Run, RunPhase};
+use crate::journal::{ClaimStatus, Decision, Run, RunPhase};
 use crate::run::{CallNumber, Timestamp};
 use std::time::Duration;
 
@@ -32,6 +35,8 @@ pub enum Awaited {
     Key,
     /// The `once` claim of this call.
     Claim(CallNumber),
+    /// The service behind the breaker of this call.
+    Service(CallNumber),
 }
 
 /// Returns what the run waits for, if its open review is about a wait that can end without a person.
@@ -47,11 +52,29 @@ pub fn under_review(run: &Run) -> Option<Awaited> {
         let is_about_key = Code::of(&review.last) == Some(Code::KeyHeld);
         return if is_about_key { Some(Awaited::Key) } else { None };
     };
+    if let Some(decision) = run.decision_to_go_on(call) {
+        // A restore may have lost the commits in which a person has taken the review, and done the work by hand.
+        let may_close = review.actions.contains(&decision.action()) && run.active_recovery().is_none();
+        return if may_close { Some(Awaited::Service(call)) } else { None };
+    }
     run.reviewed_conflict(call, review.reason)?;
     let ClaimStatus::Denied { holder, in_progress, can_unwind } = run.claim(call)?.status else { return None };
     // The call is a duplicate if the holder's effect is final, or belongs to this run, which the review has stopped.
     let may_be_released = (in_progress || can_unwind) && holder.run != run.id;
     if may_be_released { Some(Awaited::Claim(call)) } else { None }
+}
+
+/// Returns the decision with which the run closes its open review. It is `verify` if a check has waited.
+pub fn own_decision(run: &Run) -> Decision {
+    let call = run.open_review().and_then(|review| review.call);
+    call.and_then(|call| run.decision_to_go_on(call)).unwrap_or(Decision::Retry)
+}
+
+/// Returns whether a call may leave its review in order to probe. It does so only once, because an order that always
+/// fails would otherwise never stay with a person.
+pub fn may_leave_to_probe(run: &Run, call: CallNumber) -> bool {
+    let reviews = run.reviews.iter().filter(|review| review.call == Some(call));
+    reviews.filter(|review| Code::of(&review.last) == Some(Code::BreakerOpen)).count() == 1
 }
 
 /// Decides for a run whose open review is about a wait. Returns `None` for any other review.
@@ -73,6 +96,22 @@ pub(super) fn resume(at: &Situation<'_>) -> Option<Next> {
         Awaited::Key if at.permits.lacks_key => Blocker::Key,
         Awaited::Key => Blocker::OwnRetry,
         Awaited::Claim(call) => Blocker::Holder(call),
+        Awaited::Service(call) if is_service_down(at, call, opened) => return at.wait_until(Some(next_look)),
+        Awaited::Service(_) => Blocker::OwnRetry,
     };
     Some(Next::Blocked { on, until: at.with_deadline(Some(next_look)) })
+}
+
+/// Returns whether the call's breaker still shows that its service is down.
+fn is_service_down(at: &Situation<'_>, call: CallNumber, review_opened: Timestamp) -> bool {
+    let breaker = at.run.step(call).and_then(|step| at.permits.open_breaker(&step.step));
+    let Some(OpenBreaker { outage, .. }) = breaker else { return false };
+    if outage.is_recovering {
+        return false;
+    }
+    // Over a weekend, all runs are in review and no new call arrives, so nothing probes. After an hour, the first run
+    // that looks goes back to the breaker's queue. It probes for another `max_wait`, and the others stay in review.
+    let last_sign = outage.maintenance_until.map_or(outage.issued, |until| until.max(outage.issued));
+    let is_outdated = at.now >= review_time(review_opened, last_sign);
+    !(is_outdated && may_leave_to_probe(at.run, call))
 }

@@ -20,7 +20,7 @@
 //! | `reviews` | what a review shows, and which actions it offers |
 //! | `undo` | when an undo is sent, retried or reviewed |
 //! | `attempts` | what an attempt waits for, and how its end is recorded |
-//! | `long_waits` | when a wait for another run opens a review, and when the run closes it |
+//! | `long_waits` | when a long wait opens a review, and when the run closes it |
 //! | `values` | whether this worker can use the values that other code has stored |
 //! | `inputs` | nothing: it has the types of a [`Situation`]'s parts |
 //!
@@ -137,8 +137,8 @@ fn respond(at: &Situation<'_>) -> Option<Next> {
         return from_inbox;
     }
 
-    // A review stops the whole run. A person settles it through the inbox, unless its cause goes first: a wait for
-    // another run ends, or a lost signal is sent again.
+    // A review stops the whole run. A person settles it through the inbox, unless its cause goes first: a long
+    // wait ends, or a lost signal is sent again.
     if run.open_review().is_some() {
         if let Some(next) = long_waits::resume(at) {
             return Some(next);

@@ -43,6 +43,7 @@ pub fn entry(entry: &Entry) -> String {
         Entry::StepQueued { .. } => "is not sent yet: it waits at a limit or a breaker, or for its claim".to_owned(),
         Entry::BreakerAwaited(hold) => format!("{} waits: {}", phase_text(hold.phase), hold.report.message),
         Entry::BreakerPassed(_) => "may pass its circuit breaker".to_owned(),
+        Entry::BreakerOverdue(_) => "has waited too long at its circuit breaker".to_owned(),
         Entry::AttemptStarted { phase, attempt, .. } => {
             format!("{}, attempt {attempt}{}", phase_text(*phase), worker_suffix(entry))
         }

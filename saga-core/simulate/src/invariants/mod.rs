@@ -25,7 +25,7 @@
 //! | | `base::effects` | the world has exactly the effects that the journal records |
 //! | | `base::children` | parents and children agree, and each detached run has started |
 //! | | `base::unprovoked_reviews` | a fault explains each open review |
-//! | | `long_waits` | no review about an exclusive key or a `once` claim has outlasted its cause |
+//! | | `long_waits` | no review about an exclusive key, a `once` claim or a breaker has outlasted its cause |
 //! | | `crate::long_steps` | a fault explains each missed heartbeat |
 //! | | `compounds` | a failed part or branch has left no effect in a completed run |
 //! | | `declarations` | a completed run has left no provisional effect |

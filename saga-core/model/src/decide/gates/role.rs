@@ -110,6 +110,7 @@ impl Role<'_> {
             | Entry::ClaimDenied { .. }
             | Entry::ClaimReleased { .. }
             | Entry::BreakerAwaited(_)
+            | Entry::BreakerOverdue(_)
             | Entry::BreakerPassed(_) => Role::Records,
 
             // Reviews, and the items of the inbox.

@@ -38,6 +38,8 @@ pub(crate) fn next(at: &Situation<'_>) -> Option<Next> {
     }
     let mut next = review(at, call, step, contract, reason);
     if let Next::Write(entries) = &mut next {
+        // The call's wait at a breaker may have just become overdue. This review must not close by itself.
+        entries.retain(|entry| !matches!(entry, Entry::BreakerOverdue(_)));
         entries.insert(0, Entry::Dismissed { item, why: format!("{by} takes the run over") });
     }
     Some(next)

@@ -66,7 +66,7 @@ pub enum Blocker {
     Claims(Vec<CallNumber>),
     /// The run is in review because this call was denied its claim. If that denial is outdated, `OwnRetry` applies.
     Holder(CallNumber),
-    /// The cause of the run's review has gone. The run answers it with `retry`, unless a person has taken it.
+    /// The cause of the run's review has gone. The run closes it, unless a person has taken it.
     OwnRetry,
 }
 

@@ -86,7 +86,7 @@ codes! {
         decide: "`retry` or `verify` if it does not, or if the earlier code is back. Otherwise mark the step";
     BreakerOpen = "breaker_open", reserved, "has waited at its circuit breaker for `max_wait`",
         look_up: "whether the service is back",
-        decide: "`retry` or `verify` to wait again. Or do the work by hand, and mark the step";
+        decide: "`retry` or `verify` to wait again. Or assign the review, do the work by hand, and mark the step";
 
     // Undos.
     UndoTooLate = "undo_too_late", shared, "can no longer be undone, because its `expires_after` has passed",

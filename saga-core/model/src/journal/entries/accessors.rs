@@ -13,6 +13,7 @@ impl Entry {
             Entry::StepQueued { .. } => "step_queued",
             Entry::BreakerAwaited(_) => "breaker_awaited",
             Entry::BreakerPassed(_) => "breaker_passed",
+            Entry::BreakerOverdue(_) => "breaker_overdue",
             Entry::AttemptStarted { .. } => "attempt_started",
             // Both share a kind, so that workers of an earlier release can read the entry.
             Entry::AttemptFailed { .. } | Entry::AttemptDeferred { .. } => "attempt_failed",
@@ -124,6 +125,7 @@ impl Entry {
             | Entry::WaitElapsed { call }
             | Entry::ValueDrawn { call, .. } => Some(*call),
             Entry::BreakerAwaited(hold) => Some(hold.call),
+            Entry::BreakerOverdue(call) => Some(*call),
             Entry::CheckpointSaved(saved) => Some(saved.call),
             Entry::Recovery(event) => event.call(),
             Entry::BreakerPassed(pass) => pass.calls.first().copied(),
@@ -165,6 +167,7 @@ impl Entry {
             | Entry::StepIntended { .. }
             | Entry::StepQueued { .. }
             | Entry::BreakerAwaited(_)
+            | Entry::BreakerOverdue(_)
             | Entry::AttemptStarted { .. }
             | Entry::AttemptFailed { .. }
             | Entry::AttemptDeferred { .. }

@@ -577,6 +577,8 @@ pub enum Entry {
     BreakerAwaited(BreakerHold),
     /// A circuit breaker lets waiting calls through. Since journal format 12.
     BreakerPassed(BreakerPass),
+    /// The call has waited too long at its breaker. The next review may close by itself. Since journal format 17.
+    BreakerOverdue(CallNumber),
     /// Newer code gives the run a deadline, or shortens its deadline. Since journal format 4.
     #[non_exhaustive]
     DeadlineSet {

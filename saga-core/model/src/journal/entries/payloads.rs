@@ -38,6 +38,7 @@ impl Entry {
             | Entry::Ended { end: End::Cancelled | End::Abandoned { .. } }
             | Entry::StepQueued { .. }
             | Entry::BreakerAwaited(_)
+            | Entry::BreakerOverdue(_)
             | Entry::BreakerPassed(_)
             | Entry::AttemptStarted { .. }
             | Entry::AttemptLost { .. }

@@ -2,7 +2,7 @@
 
 use super::Rejection;
 use crate::journal::entries::{BreakerHold, BreakerPass, Entry, Look, RecoveryEvent, ReviewKind};
-use crate::journal::state::{BreakerWait, CallRecord, Delayed, Run};
+use crate::journal::state::{BreakerWait, CallRecord, Delayed, RetryCause, Run};
 use crate::run::{CallNumber, Timestamp};
 
 impl Run {
@@ -30,6 +30,27 @@ impl Run {
             });
         }
         self.inbox_taken.push(pass.item);
+        Ok(())
+    }
+
+    pub(super) fn note_overdue_wait(&mut self, call: CallNumber) -> Result<(), Rejection> {
+        let Some(since) = self.breaker_wait(call).map(|wait| wait.at) else {
+            return Err("the call does not wait at a breaker");
+        };
+        self.update_record(call, |record| start_delay(record, since).is_overdue = true);
+        Ok(())
+    }
+
+    /// An operator asks for a refund in time, and its window closes while the breaker holds it back. The delay shows
+    /// that the operator has not agreed to a late undo. When the run ends that delay, the request must lapse with it.
+    pub(super) fn end_requests_for_delayed_undos(&mut self) -> Result<(), Rejection> {
+        let delayed: Vec<CallNumber> = self.optional().calls.delayed().collect();
+        for call in delayed {
+            let undo = &mut self.step_mut(call)?.undo;
+            if undo.urge == RetryCause::Asked {
+                undo.urge = RetryCause::Repeat;
+            }
+        }
         Ok(())
     }
 
@@ -82,5 +103,5 @@ impl Run {
 
 /// Returns the call's delay, which starts `at` that time unless the call is delayed already.
 fn start_delay(record: &mut CallRecord, at: Timestamp) -> &mut Delayed {
-    record.delayed.get_or_insert_with(|| Box::new(Delayed { since: at, wait: None }))
+    record.delayed.get_or_insert_with(|| Box::new(Delayed { since: at, wait: None, is_overdue: false }))
 }

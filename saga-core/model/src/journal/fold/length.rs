@@ -21,6 +21,7 @@ impl Run {
             | Entry::AttemptFailed { .. }
             | Entry::AttemptDeferred { .. }
             | Entry::BreakerAwaited(_)
+            | Entry::BreakerOverdue(_)
             | Entry::BreakerPassed(_)
             | Entry::AttemptLost { .. }
             | Entry::AttemptInterrupted { .. }

@@ -137,6 +137,7 @@ impl Run {
             Entry::BackoffEnded { call, phase, item, .. } => self.end_backoff(call, phase, item)?,
             Entry::BreakerAwaited(ref hold) => self.await_breaker(hold, at)?,
             Entry::BreakerPassed(ref pass) => self.pass_breaker(pass)?,
+            Entry::BreakerOverdue(call) => self.note_overdue_wait(call)?,
 
             // `once` claims: `once`.
             Entry::ClaimRequested { call, ref name, ref key, remembered } => {

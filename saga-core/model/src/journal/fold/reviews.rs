@@ -109,12 +109,21 @@ impl Run {
         review.open = false;
         let Some(call) = review.call else { return Ok(()) };
         let reason = review.reason;
+        // A run can close the review of a wait itself. Whoever decides, the call then only goes on where it was.
+        // It gets nothing that needs a person's consent, such as a late undo or an attempt after its `total_timeout`.
+        if self.decision_to_go_on(call).as_ref() == Some(decision) {
+            return self.end_requests_for_delayed_undos();
+        }
         if self.is_leftover_review(Some(call), reason) {
             self.decide_about_leftover(call, decision);
             return Ok(());
         }
         if let Some(holder) = self.reviewed_conflict(call, reason) {
             self.settle_denial(call, holder, decision);
+            // The same applies to a wait for a claim.
+            if *decision == Decision::Retry {
+                return Ok(());
+            }
         }
         self.decide_about_step(call, reason, decision)
     }

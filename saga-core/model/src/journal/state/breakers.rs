@@ -1,7 +1,7 @@
 //! The calls that wait at circuit breakers.
 
 use super::Run;
-use crate::journal::entries::BreakerHold;
+use crate::journal::entries::{BreakerHold, Decision, Phase};
 use crate::run::{CallNumber, Timestamp};
 
 /// A call that has had no attempt since a breaker held it back.
@@ -22,6 +22,8 @@ pub(crate) struct Delayed {
     /// The time of the first such wait or deferred attempt.
     pub(crate) since: Timestamp,
     pub(crate) wait: Option<BreakerWait>,
+    /// Whether the open review is about the length of that wait, and may close by itself.
+    pub(crate) is_overdue: bool,
 }
 
 impl Run {
@@ -31,7 +33,18 @@ impl Run {
         self.record(call).delayed.as_ref()?.wait.as_ref()
     }
 
-    /// Returns all such waits, in call order.
+    /// Returns the decision that lets a call go on with the attempt that has waited, if that wait is overdue.
+    pub(crate) fn decision_to_go_on(&self, call: CallNumber) -> Option<Decision> {
+        if !self.record(call).delayed.as_ref()?.is_overdue {
+            return None;
+        }
+        match self.breaker_wait(call)?.hold.phase {
+            Phase::Forward | Phase::Undo => Some(Decision::Retry),
+            Phase::Check => Some(Decision::Verify),
+        }
+    }
+
+    /// Returns the waits of all calls, in call order.
     #[doc(hidden)]
     pub fn breaker_waits(&self) -> impl Iterator<Item = &BreakerWait> {
         self.optional().calls.delayed().filter_map(|call| self.breaker_wait(call))

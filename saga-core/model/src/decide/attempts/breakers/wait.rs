@@ -5,11 +5,11 @@
 //! counts from the call's first delay, the start of the outage or the end of a maintenance window, whichever is last.
 //!
 //! The review opens later for a run that had no chance to probe, and earlier if the wait holds up an undo that expires.
-//! A step whose `total_timeout` ends first fails instead.
+//! A step whose `total_timeout` ends first fails instead. `long_waits` says when the run closes the review again.
 
 use super::failures::is_repeatable;
 use super::total_timeout::total_timeout_start;
-use crate::contract::{Breaker, Class, StepContract};
+use crate::contract::{Breaker, Class, Defaults, StepContract};
 use crate::decide::attempts::key_expiry::next_expiry;
 use crate::decide::attempts::takeover::after_lost_request;
 use crate::decide::inputs::permits::OpenBreaker;
@@ -21,6 +21,11 @@ use crate::run::{CallNumber, Timestamp};
 
 /// Returns the decision for an attempt that is due, unless its breaker lets it through.
 pub(crate) fn hold_back(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -> Option<Next> {
+    // This applies even if the breaker has closed, because the timeout may have ended during a review or a pause.
+    if phase == Phase::Forward && has_timed_out_unsent(at, call, step) {
+        let message = "the step was not sent: a circuit breaker has held it up beyond its `total_timeout`".to_owned();
+        return Some(Next::Write(vec![Entry::StepFailed { call, error: StepErrorRecord::Unanswered(message) }]));
+    }
     let OpenBreaker { breaker, outage, .. } = at.permits.open_breaker(&step.step)?;
     let is_new = at.run.held_up_since(call).is_none();
     if is_new && !outage.held.include(&at.run.tenant) {
@@ -41,6 +46,26 @@ pub(crate) fn hold_back(at: &Situation<'_>, call: CallNumber, phase: Phase, step
     }
 }
 
+/// Returns whether the `total_timeout` has ended before the step's first attempt. For a later attempt, the rules for
+/// retries check that. An attempt that an operator has asked for is exempt.
+fn has_timed_out_unsent(at: &Situation<'_>, call: CallNumber, step: &StepState) -> bool {
+    if !step.is_queued() || step.forward.urge == RetryCause::Asked {
+        return false;
+    }
+    let Some(contract) = at.definition.step(&step.step) else { return false };
+    total_timeout_end(at, call, step, contract).is_some_and(|end| end <= at.now)
+}
+
+fn total_timeout_end(
+    at: &Situation<'_>,
+    call: CallNumber,
+    step: &StepState,
+    contract: &StepContract,
+) -> Option<Timestamp> {
+    let total_timeout = contract.within?;
+    Some(total_timeout_start(at, call, step, contract)?.plus(total_timeout))
+}
+
 /// An attempt that is due, and the breaker that holds it back.
 struct HeldAttempt<'a> {
     at: &'a Situation<'a>,
@@ -56,10 +81,6 @@ impl HeldAttempt<'_> {
     /// Decides for a call that has been in the queue since `joined`.
     fn wait_in_queue(&self, joined: Timestamp) -> Next {
         let HeldAttempt { at, call, breaker, outage, .. } = *self;
-        if self.has_timed_out_unsent() {
-            let message = format!("the step was not sent: the circuit breaker `{}` is open", breaker.name);
-            return Next::Write(vec![Entry::StepFailed { call, error: StepErrorRecord::Unanswered(message) }]);
-        }
         let delayed_since = at.run.delayed_since(call).unwrap_or(at.now).max(outage.since);
         // An operator has planned a maintenance window, so `max_wait` counts from its end.
         let counts_from = outage.window(delayed_since).unwrap_or(delayed_since);
@@ -88,19 +109,6 @@ impl HeldAttempt<'_> {
         after_lost_request(at, call, || self.review(delayed_since))
     }
 
-    /// Returns whether the `total_timeout` has ended before the step's first attempt. For a later attempt, the rules for
-    /// retries check that. An attempt that an operator has asked for is exempt.
-    fn has_timed_out_unsent(&self) -> bool {
-        let is_first_attempt = self.phase == Phase::Forward && self.step.is_queued();
-        let is_asked_for = self.step.forward.urge == RetryCause::Asked;
-        is_first_attempt && !is_asked_for && self.total_timeout_end().is_some_and(|end| end <= self.at.now)
-    }
-
-    fn total_timeout_end(&self) -> Option<Timestamp> {
-        let HeldAttempt { at, call, step, contract, .. } = *self;
-        Some(total_timeout_start(at, call, step, contract)?.plus(contract.within?))
-    }
-
     /// Returns `wait_ends`, or an earlier time if the wait holds up an undo that expires.
     ///
     /// A refund waits here, for example, and the next undo of the unwind is possible for only another day. The review
@@ -126,7 +134,7 @@ impl HeldAttempt<'_> {
         let key_expires = next_expiry(at, call, step, contract);
         let phase_expires = match phase {
             Phase::Undo => step.undo_expiry(contract),
-            Phase::Forward => self.total_timeout_end(),
+            Phase::Forward => total_timeout_end(at, call, step, contract),
             Phase::Check => None,
         };
         let mut next = Timestamp::LATEST;
@@ -176,7 +184,15 @@ impl HeldAttempt<'_> {
         };
         let name = self.breaker.name;
         let message = format!("the call has waited at the circuit breaker `{name}` since {delayed_since}");
-        self.at.review(Some(self.call), reason, Code::BreakerOpen.report(class, message))
+        let mut review = self.at.review(Some(self.call), reason, Code::BreakerOpen.report(class, message));
+        // Earlier releases have promised that this review waits for a decision, so their operators do the run's work by
+        // hand without taking it.
+        if self.at.retries.version() >= Defaults::V1
+            && let Next::Write(entries) = &mut review
+        {
+            entries.insert(0, Entry::BreakerOverdue(self.call));
+        }
+        review
     }
 }
 
