@@ -33,6 +33,7 @@
 //! | a step or an undo keeps failing | `saga`, `step`, the `reason` `keeps_failing`, and the `phase` `forward` or `undo` |
 //! | reviews | `saga`, `step`, and their `reason` |
 //! | an open circuit breaker | `breaker` |
+//! | a queue at a limit that stands still | `limit` |
 //! | a recovery, or a change of server | `lost_since` and `lost_until`, or `server_changed` |
 //!
 //! A review that asks for an answer gets its own [`Notice`]. Under `Defaults::V0`, every review does:

@@ -73,6 +73,12 @@ pub(crate) fn of_incident(incident: &Incident) -> Message<'_, Value> {
                 "saga breaker list",
             )
         }
+        IncidentCause::Limit { name, .. } => {
+            data["limit"] = json!(name);
+            let state = if ended.is_some() { "moves again, after" } else { "stands still, and is" };
+            let subject = format!("the queue at the limit {name} {state} holding back {count}");
+            (name.as_str(), "limit_stalled", subject, "saga limit list")
+        }
         IncidentCause::Reviews { saga, step, reason, .. } => {
             data["saga"] = json!(saga);
             data["step"] = json!(step);

@@ -9,6 +9,7 @@ pub mod journal_limit;
 pub mod key_queues;
 pub mod keyed_limits;
 pub mod limit_queues;
+pub mod limit_stalls;
 pub mod limit_tenants;
 pub mod priorities;
 pub mod service;

@@ -32,6 +32,11 @@ pub(crate) fn prefixes_of_limit(limit: &str) -> [String; 2] {
     [&LIMIT_QUEUE, &LIMIT_TENANT_QUEUE].map(|family| prefix_of_limit(family, limit))
 }
 
+/// Returns the prefixes of one queue's registers.
+pub(crate) fn prefixes_of_queue(queue: &QueueId) -> [String; 2] {
+    [&LIMIT_QUEUE, &LIMIT_TENANT_QUEUE].map(|family| prefix_of(family, queue))
+}
+
 /// The length keeps the result from being a prefix of another limit's.
 fn prefix_of_limit(family: &Family, limit: &str) -> String {
     family.name(format_args!("{} {limit} ", limit.len()))

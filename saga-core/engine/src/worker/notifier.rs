@@ -21,7 +21,7 @@ pub type NotifyError = Box<dyn std::error::Error + Send + Sync>;
 ///
 /// - For reviews, that is the newest one. If it is settled while others with its cause stay open, the notice of another
 ///   follows. So does one after an hour, if more have opened.
-/// - For calls that keep failing or wait at a breaker, the notice has the reason [`Reason::KeepsFailing`].
+/// - For calls that keep failing, or wait at a breaker or a limit, the notice has the reason [`Reason::KeepsFailing`].
 /// - A recovery and a change of server concern no single run. Only an [`IncidentNotifier`] hears of them.
 ///
 /// Under `Defaults::V0`, the engine calls it for each new review, and again when the review is escalated to another
@@ -162,6 +162,13 @@ pub enum IncidentCause {
     /// The store is on another server, so it may have lost commits. No run is held. The incident ends when a recovery
     /// starts, or an operator dismisses the change.
     ServerChange,
+    /// The queue at a limit has not moved for an hour, under `Defaults::V1`. Its runs continue by themselves when an
+    /// attempt in flight ends, or an operator raises the limit. With keys, [`Incident::runs`] counts one key's queue.
+    #[non_exhaustive]
+    Limit {
+        /// The name of the limit.
+        name: String,
+    },
 }
 
 /// A notifier for [`EngineBuilder::notify_by_cause`](crate::EngineBuilder::notify_by_cause).

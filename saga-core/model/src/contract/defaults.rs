@@ -18,6 +18,7 @@ use super::{Idempotency, StepContract};
 /// | a step that waits there for its `total_timeout` before its first attempt | keeps waiting | fails, unless it is `retriable` |
 /// | the requests of one step that a run has in flight, without a `limit` or a larger `at most` | any number | 128 |
 /// | a step, a check or an undo that has been failing for 3 minutes | causes no notice | causes one notice for all its runs, which stay `retrying` |
+/// | a queue at a limit that has stood still for an hour | causes no notice | causes one notice for the limit |
 /// | the notifier of `notify` gets a notice for | each review | each cause |
 /// | after a purge, a run's key is | free | taken for 400 days, unless an operator has set the store's key policy |
 /// | the check of a `not_idempotent` step trusts a 404 or 410 that | no known proxy sends | `not_found` or a preset describes |

@@ -1,5 +1,5 @@
 //! Repairs what a lost worker or a deploy has left: opens reviews for runs whose saga no worker has registered, repeats
-//! lost wakeups, and removes leftover registers.
+//! lost wakeups, and removes leftover registers. It also reports the limits whose queues stand still.
 
 use super::scheduler::{Context, Spawner, Ticker, warn_if_failed};
 use crate::driver::{sweep_claims, sweep_exclusive_keys};
@@ -95,8 +95,9 @@ async fn sweep_once(shared: &Shared, cursors: &mut Cursors, failures: &FailureRe
     if let Err(error) = breakers::sweep(shared).await {
         warn!(%error, "could not check the queues of circuit breakers");
     }
-    if let Err(error) = cursors.limits.run(shared).await {
-        warn!(%error, "could not check the queues of limits");
+    match cursors.limits.run(shared).await {
+        Ok(stalls) => incidents::store_stalls(shared, stalls).await,
+        Err(error) => warn!(%error, "could not check the queues of limits"),
     }
     if shared.reports_failing_steps()
         && let Err(error) = incidents::forget_unreported(shared, failures).await

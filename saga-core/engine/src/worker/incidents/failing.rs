@@ -6,6 +6,7 @@
 //! A *witness* is one call that is enough to keep its incident open. The *extent* is the result of a count.
 
 use super::record::{Extent, QUIET, Record, RetriedCall};
+use super::stalled;
 use crate::runtime::incidents::FailingStep;
 use crate::runtime::shared::Shared;
 use crate::telemetry::terminal;
@@ -43,15 +44,19 @@ async fn start_incident(shared: &Shared, failing: FailingStep, code: Option<Stri
     Ok(())
 }
 
-/// Removes the incidents that no notifier has picked up, once their calls have stopped failing. The next outage is then
-/// logged again.
+/// Removes the incidents that no notifier has picked up, once their calls have stopped failing or their queue has
+/// moved. The next one is then logged again.
 pub(crate) async fn forget_unreported(shared: &Shared, reader: &FailureReader) -> Result<(), StoreError> {
     let is_obsolete = |record: Record| async move {
         let is_abandoned = !record.is_reported() && record.due.plus(QUIET) <= shared.clock.now();
-        if !is_abandoned || !matches!(record.cause, IncidentCause::KeepsFailing { .. }) {
+        if !is_abandoned {
             return Ok(false);
         }
-        Ok(count(shared, reader, &record.cause, 0).await?.is_none())
+        match record.cause {
+            IncidentCause::KeepsFailing { .. } => Ok(count(shared, reader, &record.cause, 0).await?.is_none()),
+            IncidentCause::Limit { .. } => Ok(stalled::current_stall(shared, &record).await?.is_none()),
+            _ => Ok(false),
+        }
     };
     INCIDENT.sweep(shared.incidents.registers(), None, is_obsolete).await.map(drop)
 }

@@ -12,9 +12,11 @@ mod grouping;
 mod recipient;
 mod record;
 mod sample;
+mod stalled;
 
 pub(super) use self::failing::{forget_unreported, store_failing_steps};
 pub(crate) use self::grouping::Grouping;
+pub(super) use self::stalled::store_stalls;
 
 use self::record::{Extent, Record, ReviewId};
 use super::notifier::{CONCURRENCY, IncidentCause, poll_interval};
@@ -72,7 +74,7 @@ pub(super) async fn advance_all(shared: &Shared, grouping: &Grouping) -> Result<
     Ok(())
 }
 
-/// The causes that a worker finds by reading their state. Reviews and failing steps start their incidents elsewhere.
+/// The causes that a worker finds by reading their state. The others start their incidents elsewhere.
 struct ObservedCauses {
     /// The names of the breakers that are not closed.
     open_breakers: Vec<String>,
@@ -178,6 +180,7 @@ impl<'a> Incidents<'a> {
                 }
             }
             IncidentCause::KeepsFailing { .. } => failing::extent(self.shared, &self.failures, cause).await,
+            IncidentCause::Limit { .. } => stalled::extent(self.shared, record).await,
             IncidentCause::Reviews { .. } => {
                 if review_extents.is_none() {
                     *review_extents = Some(self.count_reviews().await?);

@@ -4,6 +4,7 @@
 //! that the cause still exists, and so saves a count. A *sample* is the run that represents the incident to a notifier
 //! that takes only notices about single runs.
 
+use crate::runtime::limit_queue::QueueId;
 use crate::worker::notifier::{Incident, IncidentCause};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -37,7 +38,7 @@ pub(super) struct Extent {
     pub(super) retried: Option<RetriedCall>,
 }
 
-/// A call that keeps failing, or waits at a breaker.
+/// A call that keeps failing, or waits at a breaker or a limit.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct RetriedCall {
     pub(super) run: RunId,
@@ -65,6 +66,9 @@ pub(super) struct Record {
     /// Likewise, a run that keeps failing, and the time of the count that found it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     failing_witness: Option<(RunId, Timestamp)>,
+    /// For a limit, one of its queues that stands still.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) stalled_queue: Option<QueueId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) sample: Option<Sample>,
     /// Until this time, a count or a notice may be in progress.
@@ -95,6 +99,7 @@ impl Record {
             since,
             witness,
             failing_witness: None,
+            stalled_queue: None,
             sample: None,
             due,
             has_grown,

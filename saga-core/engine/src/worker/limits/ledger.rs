@@ -44,6 +44,10 @@ pub(super) struct Ledger {
     shares: BTreeMap<String, Share>,
     /// A counter of grants, which orders the round-robin.
     turn: u64,
+    /// The time of the last grant, plus the period of the rate. From then on, only attempts in flight hold up the
+    /// queue. Workers up to release 0.1.3 drop this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) held_since: Option<Timestamp>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -136,6 +140,9 @@ impl Ledger {
         let Some(mut mine) = shares.remove(me) else { return 0 };
         if granted > 0 {
             self.turn = turn;
+        }
+        if granted > 0 || (self.held_since.is_none() && usage.is_waiting()) {
+            self.held_since = Some(now.plus(limit.rate.map_or(Duration::ZERO, |(_, period)| period)));
         }
         // If nothing has changed, keep the earlier share with its time, which avoids a write. A worker that waits or
         // has an unsent attempt must still report every `REPEAT`.

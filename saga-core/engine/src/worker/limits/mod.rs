@@ -8,6 +8,7 @@
 //! of need, so that an attempt can start without a write.
 
 mod ledger;
+pub(super) mod stalls;
 mod stored_queue;
 mod sweep;
 

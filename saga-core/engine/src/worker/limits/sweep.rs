@@ -1,9 +1,10 @@
-//! Finds the stored queues that no worker serves, and removes the registers of keys that are no longer in use.
+//! Finds the stored queues that no worker serves or that stand still, and removes the registers of unused keys.
 //!
 //! A *stored queue* holds the runs that have released their lease to wait at a limit. A worker *serves* it by waking
 //! them when they get a permit. A *key* is the value of a step's `limit_key`, and has its own register in the store.
 
 use super::ledger::{Ledger, prefix_of_keys, queue_of, register_of};
+use super::stalls::{self, Stall};
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::limit_order::Rank;
 use crate::runtime::limit_waiters::{PREFIX, Waiter, lane, prefix_of};
@@ -31,12 +32,14 @@ struct Context<'a> {
     registers: &'a dyn RegisterStore,
     /// The IDs of the live workers. They are read on first use.
     workers: Option<BTreeSet<String>>,
+    stalls: Vec<Stall>,
 }
 
 impl LimitSweep {
-    pub(crate) async fn run(&mut self, shared: &Shared) -> Result<(), StoreError> {
-        let Some(registers) = shared.store.registers() else { return Ok(()) };
-        let mut context = Context { shared, registers, workers: None };
+    /// Returns the stalls on the pages that it has read.
+    pub(crate) async fn run(&mut self, shared: &Shared) -> Result<Vec<Stall>, StoreError> {
+        let Some(registers) = shared.store.registers() else { return Ok(Vec::new()) };
+        let mut context = Context { shared, registers, workers: None, stalls: Vec::new() };
         // A worker that stops can leave many queues, so continue while a page has any that it left.
         loop {
             let (has_orphans, next) = context.adopt_queues(self.next_queue.as_deref()).await?;
@@ -55,7 +58,7 @@ impl LimitSweep {
                 }
             }
         }
-        Ok(())
+        Ok(context.stalls)
     }
 }
 
@@ -73,6 +76,9 @@ impl Context<'_> {
         let Context { shared, registers, .. } = *self;
         let page = RegisterPage::read(registers, PREFIX, from).await?;
         let waiters = Waiter::decode(registers, page.entries).await?;
+        if shared.reports_failing_steps() {
+            self.stalls.extend(stalls::find(shared, registers, &waiters).await?);
+        }
         let next = match waiters.last() {
             // Skip the rest of the last queue. Its names continue with a digit, which sorts before `~`.
             Some(last) if page.next.is_some() => Some(format!("{}~", prefix_of(last.family(), &last.queue))),
