@@ -37,10 +37,10 @@ pub use legacy::StartHere;
 #[doc(hidden)]
 pub use legacy::{CancelAnswer, Found, Made, NotAStep, Site, SiteOn, StepTable, again, fallback, show_state};
 pub use saga_engine::authoring::{
-    Answers, AskedOf, Awaits, BodyFuture, Call, Classify, Done, Fence, Label, Labelled, Matching, Ordered,
-    PlainFailure, Provides, Reply, Request, RunsOn, SagaType, SentTo, Shows, Signal, SignalWait, Start, Step, StepCx,
-    StepOutput, UndoCx, UndoReason, answer_request, child, continue_as_new, new_uuid, now, publish_state, request,
-    signal, since, sleep, sleep_until, start_detached, undo,
+    Answers, AskedOf, Awaits, BodyFuture, Call, Classify, Done, Duplicate, Fence, Label, Labelled, Matching,
+    OrDuplicate, Ordered, PlainFailure, Provides, Reply, Request, RunsOn, SagaType, SentTo, Shows, Signal, SignalWait,
+    Start, Step, StepCx, StepOutput, UndoCx, UndoReason, answer_request, child, continue_as_new, new_uuid, now,
+    publish_state, request, signal, since, sleep, sleep_until, start_detached, undo,
 };
 pub use saga_engine::client::progress::RunProgress;
 #[cfg(feature = "schedules")]

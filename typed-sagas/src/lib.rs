@@ -16,6 +16,7 @@
 //! | declare steps and sagas | [`macro@step`], [`macro@saga`], [`macro@part`], [`Saga`] |
 //! | implement a step, its undo and its check | [`StepCx`], [`UndoCx`], [`StepOutput`], [`CheckResult`], [`derive@Environment`] |
 //! | require that an earlier step has completed | [`Done`] |
+//! | handle an effect that another run has made | [`Duplicate`] |
 //! | call an HTTP service | the `http` module |
 //! | classify and handle errors | [`derive@Failure`], [`PlainFailure`], [`Classify`], [`StepError`] |
 //! | undo early | [`undo()`], [`undo_on_error!`] |
@@ -120,10 +121,10 @@ pub use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery};
 pub use saga_core::{Breaker, ChildrenRunOn, Defaults, DueReport, EngineHealth, HealthProblem, Registrar, StepPolicy};
 #[doc(inline)]
 pub use saga_core::{
-    BuildError, CheckResult, Classify, Client, ClientError, Done, Engine, EngineBuilder, Handle, Label, Limit,
-    NameClash, OutcomeOrReview, PayloadCodec, PlainFailure, Priority, RunId, RunOutcome, RunProgress, Saga, Settings,
-    SignalWait, Start, StartRun, Status, StepCx, StepError, StepOutput, Timestamp, UndoCx, all, blobs, contract, first,
-    inside, join, operator, outbox, participant, replay, shards, store, time, trace, undo_on_error,
+    BuildError, CheckResult, Classify, Client, ClientError, Done, Duplicate, Engine, EngineBuilder, Handle, Label,
+    Limit, NameClash, OutcomeOrReview, PayloadCodec, PlainFailure, Priority, RunId, RunOutcome, RunProgress, Saga,
+    Settings, SignalWait, Start, StartRun, Status, StepCx, StepError, StepOutput, Timestamp, UndoCx, all, blobs,
+    contract, first, inside, join, operator, outbox, participant, replay, shards, store, time, trace, undo_on_error,
 };
 #[doc(inline)]
 pub use saga_core::{RunContext, hook};

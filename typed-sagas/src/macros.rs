@@ -216,7 +216,7 @@
 /// | property | means |
 /// | --- | --- |
 /// | `provisional` | before the saga succeeds, each effect must be consumed, undone, or named in the saga's `keeps(..)`. For holds and locks |
-/// | `once(payment = invoice)` | at most one effect exists for each tenant, name and value, across all runs. Name the key after the effect, and build its value from text, integers and UUIDs. A second call is not sent, and opens a review. `ttl = "30d"` sets the time for which that outlives a purge |
+/// | `once(payment = invoice)` | at most one effect exists for each tenant, name and value, across all runs. Name the key after the effect, and build its value from text, integers and UUIDs. A second call is not sent. It opens a review, unless the body asks for a [`Duplicate`](crate::Duplicate) with `.or_duplicate()`. `ttl = "30d"` sets the time for which that outlives a purge |
 /// | `requires(a, b \| c)` | `a`, and either `b` or `c`, must have completed on every path to this step. A parameter `&Done<step>` requires the same. A parameter `Done<step>` also [consumes](crate::Done) the evidence |
 /// | `unknown = review` | an unknown outcome opens a review immediately |
 /// | `owner = ".."` | the owner of this step's reviews; defaults to the saga's owner |

@@ -2,7 +2,7 @@
 
 use book_snippets::{Act, Gateway, GatewayError, run_scripted};
 use std::error::Error;
-use typed_sagas::{Done, Saga, StepCx, StepError, StepOutput, UndoCx, decide::State, saga, step};
+use typed_sagas::{Done, Duplicate, RunId, Saga, StepCx, StepError, StepOutput, UndoCx, decide::State, saga, step};
 
 // ANCHOR: once
 #[step(compensable(undo = refund), idempotent(key), once(payment = invoice))]
@@ -15,6 +15,19 @@ pub async fn debit(cx: &StepCx<Gateway>, invoice: &str) -> Result<u64, GatewayEr
     cx.env().post("debit", cx.key(), invoice).await
 }
 // ANCHOR_END: once
+
+// ANCHOR: duplicate
+#[saga(version = 1, owner = "billing")]
+pub async fn collect(cx: &mut Saga, invoices: Vec<String>) -> Result<Vec<RunId>, StepError<GatewayError>> {
+    let mut paid_earlier = Vec::new();
+    for invoice in &invoices {
+        if let Err(Duplicate { run, .. }) = charge(cx, invoice).or_duplicate().await? {
+            paid_earlier.push(run);
+        }
+    }
+    Ok(paid_earlier)
+}
+// ANCHOR_END: duplicate
 
 pub async fn refund(cx: &UndoCx<Gateway>, _invoice: &str, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await

@@ -201,6 +201,7 @@ impl StateHasher<'_> {
             ClaimStatus::Denied { holder, in_progress, can_unwind } => {
                 self.add((self.holder(holder), in_progress, can_unwind))
             }
+            ClaimStatus::Duplicate { holder } => self.add(self.holder(holder)),
             ClaimStatus::Taken | ClaimStatus::Released => {}
         }
     }
@@ -362,7 +363,7 @@ impl StateHasher<'_> {
                 self.derived(output);
                 self.derived(&step.inputs);
             }
-            StepStatus::Failed { .. } if !is_forward => self.add("failed"),
+            StepStatus::Failed { .. } if !is_forward || run.duplicate_of(call).is_some() => self.add("failed"),
             StepStatus::Failed { error: StepErrorRecord::Failed(error) } => self.payload(error),
             StepStatus::Failed { error: StepErrorRecord::Unanswered(message) } => self.add(message),
             StepStatus::Open => {

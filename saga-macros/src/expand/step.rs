@@ -73,8 +73,12 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
     } else {
         quote!()
     };
+    let once = step.settings.has("once").then(|| {
+        quote!(#(#everywhere)* #[diagnostic::do_not_recommend] impl #krate::__private::generated::DeclaresOnce for #name {})
+    });
     quote! {
         #compensable
+        #once
         #traits
         #(#everywhere)*
         impl #krate::Step for #name {

@@ -45,6 +45,7 @@ pub(super) fn traits(step: &StepModel) -> Option<TokenStream> {
     // Without `for<..>`, the compiler would reject a bound that is false.
     Some(quote! {
         #attributes impl #generated::Compensable for #name where for<'a> #path: #generated::Compensable {}
+        #attributes impl #generated::DeclaresOnce for #name where for<'a> #path: #generated::DeclaresOnce {}
         #attributes impl<__S> #generated::StandsFor<__S> for #name where #path: #generated::StandsFor<__S> {}
     })
 }

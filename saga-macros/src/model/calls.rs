@@ -9,10 +9,19 @@ use syn::{Expr, ExprAwait, ExprCall};
 pub(super) const WAITS: &[&str] =
     &["signal", "sleep", "sleep_until", "now", "new_uuid", "since", "show_state", "answer_request"];
 
-/// Returns the callee and the call if the awaited expression is a direct call of a path.
+/// Returns the callee and the call if the awaited expression is a direct call of a path, with or without
+/// `.or_duplicate()`.
 pub(crate) fn called(wait: &ExprAwait) -> Option<(&syn::Path, &ExprCall)> {
-    let Expr::Call(call) = &*wait.base else { return None };
+    let Expr::Call(call) = before_or_duplicate(wait).unwrap_or(&wait.base) else { return None };
     Some((as_path(&call.func)?, call))
+}
+
+/// Returns the `call` in `call.or_duplicate().await`.
+pub(super) fn before_or_duplicate(wait: &ExprAwait) -> Option<&Expr> {
+    match plain(&wait.base) {
+        Expr::MethodCall(method) if method.method == "or_duplicate" => Some(plain(&method.receiver)),
+        _ => None,
+    }
 }
 
 /// Returns the callee's name if the awaited call returns a `Result`. Steps, parts, `child` and `undo` do; waits do not.

@@ -53,6 +53,14 @@ fn assert_graph(body: &str, expected: &[&str]) {
 }
 
 #[test]
+fn a_duplicate_takes_a_path_that_skips_the_step() {
+    assert_graph(
+        "let Ok(_) = a(cx).or_duplicate().await? else { b(cx).await?; return Ok(()) }; c(cx).await?; Ok(())",
+        &["start: [already done?]", "[already done?]: a b", "a: -Err -b +c", "b: -Err +Ok", "c: -Err +Ok"],
+    );
+}
+
+#[test]
 fn a_question_mark_returns_the_refusal() {
     assert_graph("a(cx).await?; Ok(())", &["start: a", "a: -Err +Ok"]);
     assert_graph("a(cx).await.map(drop).map_err(E::from)", &["start: a", "a: +Ok -Err"]);

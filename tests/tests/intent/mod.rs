@@ -1,6 +1,7 @@
 //! The engine enforces what steps and sagas declare: `requires`, `provisional`, `keeps` and `once`.
 
 pub mod containers;
+pub mod duplicates;
 pub mod guards;
 pub mod leftovers;
 pub mod once;

@@ -48,6 +48,7 @@ const OUR_TRAITS: &[&str] = &[
     "does not declare a field for a wait to match on",
     "cannot be journaled",
     "does not say what its failures prove",
+    "does not declare `once`",
     "is not a step",
     "is not a signal",
     "never waits for",

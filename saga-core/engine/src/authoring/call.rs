@@ -9,7 +9,7 @@ use saga_model::exchange::{
     StepErrorRecord, Unanswered, ValueReader,
 };
 use saga_model::journaled::Journaled;
-use saga_model::run::CallNumber;
+use saga_model::run::{CallNumber, RunId};
 use std::marker::PhantomData;
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
@@ -66,6 +66,20 @@ impl<'a, S: Step> Call<'a, S> {
         let mut inputs = InputWriter::new(saga.exchange.run());
         write(&mut inputs);
         Call { saga, state: CallState::Ready(inputs), step: PhantomData }
+    }
+
+    /// Lets the body handle a duplicate of a step that declares `once`, which otherwise opens a review.
+    ///
+    /// The outer `Result` is the same as without this method, so `?` passes on only the step's failures. The inner one
+    /// is `Ok` with the evidence if this call has made the effect, and `Err(Duplicate)` if another call has.
+    ///
+    /// The body gets a [`Duplicate`] only when that other effect is confirmed, and its run can no longer undo it. Until
+    /// then the call waits, and it is sent if the other call fails or is undone.
+    pub fn or_duplicate(self) -> OrDuplicate<'a, S>
+    where
+        S: DeclaresOnce,
+    {
+        OrDuplicate(self)
     }
 
     /// Returns the inputs of a call that has not been polled.
@@ -131,6 +145,50 @@ impl<S: Step> Future for Call<'_, S> {
                 Ok(result) => return Poll::Ready(result.map(|output| recorded(saga.exchange.run(), call, output))),
                 Err(fault) => saga.exchange.fail(fault),
             }
+        }
+        Poll::Pending
+    }
+}
+
+/// A step that declares `once`, or wraps one that does.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` does not declare `once`, so it is never a duplicate",
+    label = "`or_duplicate` needs a step with a `once` key",
+    note = "declare the step `once(name = value)`, or remove `.or_duplicate()`"
+)]
+pub trait DeclaresOnce {}
+
+/// The answer to `step(cx, ..).or_duplicate().await?` if the effect of the step's `once` key exists already.
+///
+/// The step was not sent. The call has no evidence, meets no `requires`, is never undone, and is not the run's pivot.
+///
+/// This type does not implement `Error`, so that `?` cannot turn it into a failure by accident.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Duplicate {
+    /// The run that has made the effect. It may be this run, or one that has been purged.
+    pub run: RunId,
+}
+
+/// The future that [`Call::or_duplicate`] returns.
+#[must_use = "a step that is not awaited does not run: add `.await`"]
+#[derive(Debug)]
+pub struct OrDuplicate<'a, S: Step>(Call<'a, S>);
+
+impl<S: Step> Future for OrDuplicate<'_, S> {
+    type Output = Result<Result<Done<S>, Duplicate>, StepError<S::Error>>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let callee =
+            const { &Callee { handles_duplicate: true, ..Callee::of::<S>(inputs_reader::<S>(), full_readers::<S>()) } };
+        let Call { saga, state, .. } = &mut self.0;
+        match state.advance(saga, S::CONTRACT.name, callee, context.waker()) {
+            Some((_, Answer::Duplicate(run))) => return Poll::Ready(Ok(Err(Duplicate { run }))),
+            Some((call, answer)) => match step_result(call, answer) {
+                Ok(result) => return Poll::Ready(result.map(|output| Ok(recorded(saga.exchange.run(), call, output)))),
+                Err(fault) => saga.exchange.fail(fault),
+            },
+            None => {}
         }
         Poll::Pending
     }

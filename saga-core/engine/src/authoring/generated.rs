@@ -16,6 +16,7 @@ use saga_model::definition::NodeKind;
 use saga_model::exchange::{DecodeError, Failure, Saga};
 use std::marker::PhantomData;
 
+pub use super::call::DeclaresOnce;
 pub use super::definition::PartOn;
 pub use super::part_call::{PartCall, pack_stub, part_call, unpack_stub};
 pub use super::probes::{IsACell, IsChanged, IsNotACell, never, output_of, probe, stand_in};

@@ -51,7 +51,7 @@ pub use await_point::{
     answer_request, child, continue_as_new, new_uuid, now, publish_state, request, signal, since, sleep, sleep_until,
     start_detached, undo,
 };
-pub use call::Call;
+pub use call::{Call, Duplicate, OrDuplicate};
 pub use compound::Compound;
 pub use context::{AttemptCx, CheckContext, Fence, StepCx, StepOutput, UndoContext, UndoCx, UndoOutput};
 pub(crate) use context::{CancelFlag, EnvironmentOf};

@@ -15,7 +15,7 @@ use saga_model::journal::{Discrepancy, Entry, Reason, Run};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::registers::families::ONCE_CLAIM;
 use saga_store::registers::{Listed, Register, Stored};
-use saga_store::{RegisterChange, StoreError};
+use saga_store::{DefinitionRow, RegisterChange, StoreError};
 use std::time::Duration;
 
 /// How often a `once` key is computed, to find one that is not deterministic.
@@ -32,6 +32,9 @@ pub(super) struct ClaimState {
     is_contended: bool,
     /// Set while a run that is not stored yet assumes that a claim is free.
     savepoint: Option<Box<Savepoint>>,
+    /// The holder of the latest duplicate, if it has ended. A payroll that is uploaded again finds the same run behind
+    /// thousands of claims, and reads its journal only once.
+    ended_holder: Option<Box<Run>>,
 }
 
 impl RunDriver {
@@ -44,8 +47,9 @@ impl RunDriver {
                 InputReader::new(self.id(), &input.inputs, &input.evidence).map_err(|error| error.to_string())?;
             once.key(&self.run.tenant, &inputs)
         };
-        let request =
-            deterministic_key(compute).map(|once_key| once::request(call, once.name, once_key, once.remembered));
+        let handles_duplicate = once::handles_duplicate(self.body.state(), call);
+        let request = deterministic_key(compute)
+            .map(|once_key| once::request(call, once.name, once_key, once.remembered, handles_duplicate));
         Some(request.map_err(|error| format!("cannot compute the `once` key of `{step}`: {error}")))
     }
 
@@ -191,10 +195,7 @@ impl RunDriver {
 
         let update = match once::uncontended(&self.run, &own, stored.as_ref()) {
             Ok(update) => update,
-            Err(record) => {
-                let holder = LoadedHolder::of(shared, record).await?;
-                once::contend(&self.run, self.registered.definition, &own, record, holder.run(), shared.clock.now())
-            }
+            Err(record) => self.contend(shared, &own, record).await?,
         };
         match update {
             Update::Swap(record, entry) => {
@@ -210,6 +211,26 @@ impl RunDriver {
         }
     }
 
+    /// Reads the run of the holder in `record`, and decides for the call that `own` names.
+    async fn contend(&mut self, shared: &Shared, own: &ClaimRecord, record: &ClaimRecord) -> Result<Update, Stop> {
+        let known = self.claims.as_mut().and_then(|claims| claims.ended_holder.take());
+        let holder = match known {
+            Some(run) if run.id == record.holder.run => LoadedHolder::Loaded(run),
+            _ => LoadedHolder::of(shared, record).await?,
+        };
+        let definition = self.registered.definition;
+        let update = once::contend(&self.run, definition, own, record, holder.run(shared), shared.clock.now());
+        let is_duplicate =
+            matches!(&update, Update::Swap(_, Some(entry)) if matches!(**entry, Entry::DuplicateFound { .. }));
+        if is_duplicate
+            && let LoadedHolder::Loaded(run) = holder
+            && run.ended().is_some()
+        {
+            self.claims.get_or_insert_default().ended_holder = Some(run);
+        }
+        Ok(update)
+    }
+
     /// Closes the review of a denied call if the denial is outdated. Otherwise suspends the run until `until`.
     pub(super) async fn look_at_holder(
         &mut self,
@@ -221,7 +242,7 @@ impl RunDriver {
         let (_, stored) = read_register(shared, name).await?;
         if let Some(record) = stored.value {
             let holder = LoadedHolder::of(shared, &record).await?;
-            if once::is_denial_current(&self.run, call, &record, holder.run(), shared.clock.now()) {
+            if once::is_denial_current(&self.run, call, &record, holder.run(shared), shared.clock.now()) {
                 return self.suspend(shared, until).await;
             }
         }
@@ -259,9 +280,12 @@ impl LoadedHolder {
         }
     }
 
-    fn run(&self) -> HolderRun<'_> {
+    fn run(&self, shared: &Shared) -> HolderRun<'_> {
         match self {
-            LoadedHolder::Loaded(run) => HolderRun::Loaded(run),
+            LoadedHolder::Loaded(run) => {
+                let row = DefinitionRow { saga: run.saga.clone(), version: run.version, fingerprint: run.fingerprint };
+                HolderRun::Loaded(run, shared.registry.get(&row).map(|saga| saga.definition))
+            }
             LoadedHolder::Missing(missing) => *missing,
         }
     }

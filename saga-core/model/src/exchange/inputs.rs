@@ -76,6 +76,13 @@ pub struct WrittenInputs {
     pub callee: Option<&'static Callee>,
 }
 
+impl WrittenInputs {
+    /// Returns whether the body makes the call with `or_duplicate`.
+    pub fn handles_duplicate(&self) -> bool {
+        self.callee.is_some_and(|callee| callee.handles_duplicate)
+    }
+}
+
 /// The Rust type of a step or saga.
 #[derive(Debug)]
 pub struct Callee {
@@ -87,12 +94,14 @@ pub struct Callee {
     pub inputs: ValueReader,
     /// Finds the parts of its recorded values that its types do not read.
     pub in_full: CallReaders,
+    /// Whether the step is called with `or_duplicate`.
+    pub handles_duplicate: bool,
 }
 
 impl Callee {
     /// Describes the type `T`.
     pub const fn of<T: 'static>(inputs: ValueReader, in_full: CallReaders) -> Callee {
-        Callee { id: TypeId::of::<T>(), path: type_name::<T>, inputs, in_full }
+        Callee { id: TypeId::of::<T>(), path: type_name::<T>, inputs, in_full, handles_duplicate: false }
     }
 }
 

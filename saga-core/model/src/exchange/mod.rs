@@ -167,6 +167,8 @@ pub enum Answer {
     Done(Payload),
     /// The step failed, and left no effect.
     Failed(StepErrorRecord),
+    /// The step was not sent, because its `once` key has an effect already. The ID is that of the holder's run.
+    Duplicate(RunId),
     /// The signal's payload, or `None` if the wait timed out.
     Signal(Option<Payload>),
     /// The sleep is over.

@@ -114,6 +114,7 @@ pub fn entry(entry: &Entry) -> String {
         Entry::ClaimDenied { holder, .. } => {
             format!("finds its claim held by call {} of run {}", holder.call, holder.run)
         }
+        Entry::DuplicateFound { holder, .. } => format!("is a duplicate of call {} of run {}", holder.call, holder.run),
         Entry::ClaimReleased { .. } => "releases its claim".to_owned(),
         Entry::Recovery(event) => recovery_text(*event),
         Entry::Handover(event) => handover_text(event),

@@ -294,6 +294,7 @@ impl Rows {
                     self.held.insert(hold.call);
                 }
             }
+            Entry::DuplicateFound { call, .. } => self.close(Subject::Step(call), at, "already done"),
             Entry::AttemptStarted { call, .. } => {
                 self.attempted.insert(call);
             }

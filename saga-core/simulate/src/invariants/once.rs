@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::record::{Call, Generation};
 use crate::runs::Runs;
 use saga_engine::authoring::InputReader;
-use saga_model::journal::{ClaimStatus, Run};
+use saga_model::journal::{ClaimStatus, Holder, Run};
 use saga_model::run::CallNumber;
 use saga_store::{Append, Due, LeaseAction};
 use std::collections::HashMap;
@@ -13,11 +13,17 @@ use std::time::Duration;
 /// The documented default of `ttl`.
 const REMEMBERED: Duration = Duration::from_secs(400 * 86_400);
 
-/// The world never has two effects for one `once` key.
+/// The world never has two effects for one `once` key, and a duplicate has the one that its body was told about.
 pub(crate) fn check(context: &Context, runs: &Runs) -> Option<String> {
     let mut seen = HashMap::new();
     for run in runs.iter() {
         for (call, step) in run.steps() {
+            if let Some(holder) = run.duplicate_of(call)
+                && lacks_effect(context, runs, holder)
+            {
+                let duplicate = format!("`{}` ({call}) of run {}", step.step, run.position);
+                return Some(format!("{duplicate} was answered as a duplicate, but the other effect does not exist"));
+            }
             let Some((name, once_key)) = once_key_of_effect(context, run, call) else { continue };
             let effect = format!("`{}` ({call}) of run {}", step.step, run.position);
             if let Some(other) = seen.insert(once_key, effect.clone()) {
@@ -26,6 +32,18 @@ pub(crate) fn check(context: &Context, runs: &Runs) -> Option<String> {
         }
     }
     None
+}
+
+/// Whether the effect of a duplicate's holder was never confirmed, or its run has undone it without an operator.
+fn lacks_effect(context: &Context, runs: &Runs, holder: Holder) -> bool {
+    let Some(run) = runs.by_id(holder.run) else { return false };
+    let Some(step) = run.step(holder.call) else { return false };
+    // After the pivot, only a rewind or a decision about a leftover undoes a final effect.
+    let is_up_to_operator = run.is_rewound(holder.call) || (run.past_pivot() && !run.reviews.is_empty());
+    let is_undone = step.undone.is_some() && !is_up_to_operator;
+    // The claim of a purged run counts as its effect, whatever its journal said.
+    let is_unconfirmed = step.output().is_none() && !context.is_archived(run.id);
+    is_undone || is_unconfirmed
 }
 
 /// Checks right after a step has taken effect, because an undo could hide a duplicate later.

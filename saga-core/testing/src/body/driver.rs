@@ -3,6 +3,7 @@
 //! A stubbed part appears in the journal as a sleep of the stub's delay. When that sleep ends, the driver calls the
 //! stub. The steps that the stub claims to have completed are *made up*: they are journaled, but never sent.
 
+use super::duplicates::{self, Duplicates};
 use super::inputs::{NOT_A_CALL, RawInput, Reply, Respond, describe, split};
 use super::part::{MadeUp, StubbedPart};
 use super::real_steps::RealSteps;
@@ -13,7 +14,7 @@ use saga_engine::runtime::body::Body;
 use saga_model::contract::{Class, Keep, StepContract};
 use saga_model::decide::{
     self, AttemptStart, AuthoredOutcome, BodyState, Command, Item, JOURNAL_LIMIT, Next, Outcome, Permits,
-    RetryDefaults, Situation, to_perform,
+    RetryDefaults, Situation, once, to_perform,
 };
 use saga_model::definition::{Definition, PartVersions};
 use saga_model::exchange::{Code, PartStubs, RequestKind};
@@ -48,6 +49,7 @@ pub(super) struct Driver<'a> {
     keeps: &'static [Keep],
     build: fn(RunId, Payload) -> Body,
     stubs: Vec<Stub<'a>>,
+    pub(super) duplicates: Vec<Duplicates<'a>>,
     pub(super) real_steps: Option<RealSteps>,
     /// The versions of the parts in the first turn.
     pub(super) part_versions: Option<PartVersions>,
@@ -135,6 +137,7 @@ impl<'a> Driver<'a> {
             keeps,
             build,
             stubs,
+            duplicates: Vec::new(),
             real_steps: None,
             part_versions: None,
             retries,
@@ -376,6 +379,7 @@ impl<'a> Driver<'a> {
         turn.due.extend(to_perform(entry));
         match entry {
             Entry::StepIntended { call, child: Some(_), .. } => self.start_child(&turn.run, *call)?,
+            Entry::StepIntended { call, .. } => self.hold_back_duplicate(turn, *call)?,
             Entry::ChildRecalled { call } => self.recall_child(*call),
             Entry::BranchesLost { lost, .. } => self.withdraw(turn, lost)?,
             Entry::ValueDrawn { .. } | Entry::Detached { .. } => self.last_id += 1,
@@ -383,6 +387,23 @@ impl<'a> Driver<'a> {
             _ => {}
         }
         Ok(())
+    }
+
+    /// Withdraws the first attempt of a call that the test has declared a duplicate, and lets it find its claim held.
+    fn hold_back_duplicate(&mut self, turn: &mut Turn, call: CallNumber) -> Result<(), String> {
+        let (name, inputs) = inputs_of(&turn.run, call)?;
+        if !duplicates::is_selected(&mut self.duplicates, name, &inputs)? {
+            return Ok(());
+        }
+        self.record.lines.pop();
+        turn.lines.pop();
+        self.record.add(format!("duplicate {}", describe(name, &inputs)));
+        turn.due.retain(|start| start.call != call);
+        for entry in duplicates::claim_request(&turn.body.state, call) {
+            self.write(turn, &entry)?;
+        }
+        let conflict = once::conflict(&turn.run, call, duplicates::HOLDER);
+        self.write(turn, &conflict)
     }
 
     /// Calls the stub of a child, and schedules its report.

@@ -1,6 +1,7 @@
 //! Runs a saga's body along one path, with stubs for its steps, parts and children.
 
 mod driver;
+mod duplicates;
 mod inputs;
 mod outcome;
 mod part;
@@ -14,6 +15,7 @@ pub use part::StubbedPart;
 
 use crate::fail;
 use driver::{Driver, Stub};
+use duplicates::Duplicates;
 use inputs::{NOT_A_CALL, Reply, Respond, step_reply};
 use real_steps::RealSteps;
 use saga_engine::authoring::{
@@ -50,6 +52,7 @@ pub fn body<'a, S: SagaType>(start: Start<S>) -> BodyTest<'a, S> {
     BodyTest {
         inputs: test_hooks::start_inputs(start),
         stubs: Vec::new(),
+        duplicates: Vec::new(),
         real_steps: None,
         messages: Vec::new(),
         last: None,
@@ -68,6 +71,7 @@ pub struct BodyTest<'a, S> {
     /// The saga's inputs, or the first mistake in the test's configuration.
     inputs: Result<Payload, String>,
     stubs: Vec<Stub<'a>>,
+    duplicates: Vec<Duplicates<'a>>,
     real_steps: Option<RealSteps>,
     messages: Vec<(Duration, Command)>,
     last: Option<Added>,
@@ -141,6 +145,25 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
             Ok(Reply::Step(Outcome::Found(found).into()))
         }));
         self.add_stub(F::target(), Phase::Check, respond)
+    }
+
+    /// Selects the calls of a `once` step whose effect another run has made: `.duplicate(pay, |person| person != 7)`.
+    ///
+    /// Such a call does not reach the step's stub. It returns a `Duplicate` if the body uses `or_duplicate`, and
+    /// otherwise opens a review.
+    pub fn duplicate<F: Callable<Signature>, Signature>(
+        mut self,
+        _step: F,
+        mut is_duplicate: impl FnMut(F::Inputs) -> bool + 'a,
+    ) -> Self {
+        let target = F::target();
+        let is_step = |name| S::DEFINITION.step(name).is_some() && S::DEFINITION.child(name).is_none();
+        if !target.name.is_some_and(is_step) {
+            self.reject(format!("`.duplicate(..)` needs a step of this saga, but `{}` is none", target.label()));
+        }
+        self.duplicates
+            .push(Duplicates { target, selects: Box::new(move |inputs| Ok(is_duplicate(F::read(inputs)?))) });
+        self
     }
 
     /// Runs the steps that have no stub, with their checks and undos, against this environment.
@@ -253,6 +276,7 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
     pub fn run(self) -> BodyRun<S> {
         let BodyTest { inputs, stubs, real_steps, messages, start, version, turns, retries, .. } = self;
         let mut driver = Driver::new(definition_of::<S>(), S::KEEPS, Body::of::<S>, stubs, messages, start, retries);
+        driver.duplicates = self.duplicates;
         driver.real_steps = real_steps;
         driver.part_versions = Some(self.part_versions);
         let outcome = inputs.and_then(|inputs| run_turns::<S>(&mut driver, version, inputs, turns));

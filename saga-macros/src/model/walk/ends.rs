@@ -1,5 +1,6 @@
 //! Walks the exits of a body or branch: `?`, `return`, `continue_as_new` and the tail expression.
 
+use super::duplicates::after_try;
 use super::evidence::Holds;
 use super::{Walk, exit};
 use crate::messages;
@@ -21,7 +22,7 @@ impl Walk<'_> {
         }
         err.extend(other.iter().cloned());
         self.leave(Returned::Err, try_expr.question_token.to_token_stream(), err);
-        Outcome::unknown([ok, other].concat())
+        if other.is_empty() { after_try(&try_expr.expr, ok) } else { Outcome::unknown([ok, other].concat()) }
     }
 
     /// Walks `continue_as_new(cx, this_saga(..)).await`, which never returns.

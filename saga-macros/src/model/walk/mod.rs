@@ -12,6 +12,7 @@
 
 mod branches;
 mod control;
+mod duplicates;
 mod ends;
 mod evidence;
 mod expressions;

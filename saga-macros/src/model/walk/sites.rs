@@ -7,8 +7,8 @@ use super::{Reading, Walk};
 use crate::messages;
 use crate::model::branches::{Branches, has_syntax_error, is_block};
 use crate::model::calls::{
-    WAITS, chain_root, has_closure_with, is_constructor, is_handle, plain, publishes_state, result_variant,
-    started_saga, takes_handle,
+    WAITS, before_or_duplicate, chain_root, has_closure_with, is_constructor, is_handle, plain, publishes_state,
+    result_variant, started_saga, takes_handle,
 };
 use crate::model::graph::{Compound, Exit, Frontier, Kind, On, Outcome, Site, Source};
 use crate::model::jumps;
@@ -97,6 +97,10 @@ impl Walk<'_> {
             }
             return (Outcome::unknown(from), Holds::Nothing, false);
         }
+        if before_or_duplicate(wait).is_some() {
+            let (outcome, holds) = self.call_or_duplicate(wait, from);
+            return (outcome, holds, false);
+        }
         let mut node = None;
         let outcome = self.awaited_call(wait, from, &mut node);
         match node.map(|node| (node, &self.graph.nodes[node].kind)) {
@@ -126,7 +130,12 @@ impl Walk<'_> {
     }
 
     /// Walks an awaited call, and sets `result_node` to its node if its value is a `Result`.
-    fn awaited_call(&mut self, wait: &ExprAwait, mut from: Frontier, result_node: &mut Option<usize>) -> Outcome {
+    pub(super) fn awaited_call(
+        &mut self,
+        wait: &ExprAwait,
+        mut from: Frontier,
+        result_node: &mut Option<usize>,
+    ) -> Outcome {
         let Some(awaited) = self.parse_awaited_call(wait) else { return Outcome::unknown(from) };
         if self.report_invalid_call(&awaited) {
             return Outcome::unknown(from);
@@ -182,6 +191,9 @@ impl Walk<'_> {
         let is_wait = generics.is_some() || !awaited.chained.is_empty() || is_named(WAITS);
         let returns_result = !(is_wait || publishes_state(call) || is_named(&["start_detached"]));
         let site = Site { path: self.graph.path(&path), child, is_part, ..self.site_of_wait(&awaited, generics) };
+        if before_or_duplicate(wait).is_some() {
+            from = vec![self.graph.pass_through(Kind::Branch("already done?".to_owned()), from)];
+        }
         let nodes = self.place_site(&site, &undone, evidence, at, from);
         if !returns_result {
             return Outcome::unknown(vec![Exit::new(nodes.last, On::Any)]);
@@ -199,7 +211,7 @@ impl Walk<'_> {
     /// Splits an awaited expression into the call and its chained methods. Returns `None`, and reports the reason, if
     /// it is not a call of a path with the handle.
     fn parse_awaited_call<'e>(&mut self, wait: &'e ExprAwait) -> Option<AwaitedCall<'e>> {
-        let mut base = plain(&wait.base);
+        let mut base = before_or_duplicate(wait).unwrap_or(plain(&wait.base));
         let mut chained = Vec::new();
         while let Expr::MethodCall(call) = base {
             if !takes_handle(chain_root(base), self.handle) {

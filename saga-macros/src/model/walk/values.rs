@@ -6,7 +6,7 @@
 use super::evidence::Holds;
 use super::{Reading, Walk};
 use crate::model::bindings::{binds_a_mutable_reference, names};
-use crate::model::calls::{called, is_handle};
+use crate::model::calls::{before_or_duplicate, called, is_handle};
 use crate::model::graph::{Frontier, On, Outcome};
 use crate::model::patterns::cover;
 use crate::syntax::{as_ident, ends_in, is_among, is_one_of, mentions, without_arguments};
@@ -193,6 +193,10 @@ fn bound_call<'a>(pat: &Pat, value: &'a Expr, handle: &str) -> Option<(&'a syn::
         _ => return None,
     };
     let Expr::Await(wait) = wait else { return None };
+    // Such a call gives a second `Result`, not evidence.
+    if before_or_duplicate(wait).is_some() {
+        return None;
+    }
     called(wait).filter(|(_, call)| is_handle(call.args.first(), handle))
 }
 

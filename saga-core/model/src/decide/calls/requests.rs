@@ -14,9 +14,19 @@ use crate::payload::Payload;
 /// replay issues its requests in the original order.
 pub fn recorded_answer(run: &Run, requests: &PendingRequests) -> Option<Next> {
     let (request, known) = requests.first_recorded(run)?;
-    match answer(run, request, known) {
+    match answer(run, request, known).and_then(|answer| reveal_duplicate(run, request, answer)) {
         Ok(answer) => Some(Next::Answer(request.call, answer)),
         Err(mismatch) => Some(Next::Diverged(mismatch.describe(request))),
+    }
+}
+
+/// Replaces the failure with which a duplicate has ended. Any other answer stays as it is.
+fn reveal_duplicate(run: &Run, request: &Request, answer: Answer) -> Result<Answer, Mismatch> {
+    let (Answer::Failed(_), Some(holder)) = (&answer, run.duplicate_of(request.call)) else { return Ok(answer) };
+    match &request.kind {
+        RequestKind::Step { inputs, .. } if inputs.handles_duplicate() => Ok(Answer::Duplicate(holder.run)),
+        // A deploy removes `or_duplicate` from the call. An error would tell the body that nothing was paid.
+        _ => Err(Mismatch("a duplicate of a call with `or_duplicate`".to_owned())),
     }
 }
 

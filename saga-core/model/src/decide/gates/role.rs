@@ -108,6 +108,7 @@ impl Role<'_> {
             | Entry::ClaimRequested { .. }
             | Entry::ClaimTaken { .. }
             | Entry::ClaimDenied { .. }
+            | Entry::DuplicateFound { .. }
             | Entry::ClaimReleased { .. }
             | Entry::BreakerAwaited(_)
             | Entry::BreakerPassed(_) => Role::Records,

@@ -120,7 +120,7 @@ codes! {
         decide: "`compensate` undoes only this effect. Marking it as applied keeps it";
     OnceConflict = "once_conflict", reserved, "was not sent, because another call holds its `once` claim",
         look_up: "the holder's run, which the message names",
-        decide: "`retry` sends it only if the holder has no effect. Mark a duplicate as not applied, if that is offered";
+        decide: "`retry` sends it only if the holder has no effect. Mark a duplicate as not applied, if that is offered. A body that expects duplicates can handle them with `or_duplicate`";
     KeyHeld = "key_held", reserved, "has waited too long for its `exclusive` key",
         look_up: "the holder, which the message names",
         decide: "let the holder end. The run then continues, but needs `retry` if the review is taken. In a deadlock, `compensate` one waiting run";

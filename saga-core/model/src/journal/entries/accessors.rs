@@ -67,6 +67,7 @@ impl Entry {
             Entry::ClaimRequested { .. } => "claim_requested",
             Entry::ClaimTaken { .. } => "claim_taken",
             Entry::ClaimDenied { .. } => "claim_denied",
+            Entry::DuplicateFound { .. } => "duplicate_found",
             Entry::ClaimReleased { .. } => "claim_released",
             Entry::DeadlineSet { .. } => "deadline_set",
             Entry::Recovery(_) => "recovery",
@@ -107,6 +108,7 @@ impl Entry {
             | Entry::ClaimRequested { call, .. }
             | Entry::ClaimTaken { call }
             | Entry::ClaimDenied { call, .. }
+            | Entry::DuplicateFound { call, .. }
             | Entry::ClaimReleased { call }
             | Entry::ChildRecalled { call }
             | Entry::ChildReported { call, .. }
@@ -175,6 +177,7 @@ impl Entry {
             | Entry::ClaimRequested { .. }
             | Entry::ClaimTaken { .. }
             | Entry::ClaimDenied { .. }
+            | Entry::DuplicateFound { .. }
             | Entry::ClaimReleased { .. }
             | Entry::AttemptInterrupted { .. }
             | Entry::Looked { .. }

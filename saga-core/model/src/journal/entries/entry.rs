@@ -514,10 +514,8 @@ pub enum Entry {
     /// The step is sent under a new key from now on, because the remote service may have stored its error under the
     /// old one. Since journal format 7.
     #[non_exhaustive]
-    KeyRenewed {
-        /// The call number of the step.
-        call: CallNumber,
-    },
+    #[allow(missing_docs, reason = "`call` is the call number of the step")]
+    KeyRenewed { call: CallNumber },
     /// The step declares `once`, and is not sent until it has the claim on its business key. Since journal format 8.
     #[non_exhaustive]
     ClaimRequested {
@@ -530,13 +528,14 @@ pub enum Entry {
         /// The time for which the claim lasts even if the run is purged.
         #[serde(with = "micros")]
         remembered: Duration,
+        /// Whether the body has made the call with `or_duplicate`. Since journal format 17.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        handles_duplicate: bool,
     },
     /// The call holds its `once` claim. Since journal format 8.
     #[non_exhaustive]
-    ClaimTaken {
-        /// The call number of the step.
-        call: CallNumber,
-    },
+    #[allow(missing_docs, reason = "`call` is the call number of the step")]
+    ClaimTaken { call: CallNumber },
     /// Another call holds the `once` claim. Since journal format 8.
     #[non_exhaustive]
     ClaimDenied {
@@ -547,16 +546,18 @@ pub enum Entry {
         /// Whether the holder's step or undo is unfinished, so that it may still send a request.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         in_progress: bool,
-        /// Whether the holder's run is open and has no confirmed pivot, so that it may still undo the effect.
+        /// Whether the holder's run may still undo the effect.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         can_unwind: bool,
     },
+    /// The holder's effect is final, and the body gets that answer. `StepFailed` follows. Since journal format 17.
+    #[non_exhaustive]
+    #[allow(missing_docs, reason = "the fields are those of `ClaimDenied`")]
+    DuplicateFound { call: CallNumber, holder: Holder },
     /// The effect does not exist, and the call has given up its `once` claim. Since journal format 8.
     #[non_exhaustive]
-    ClaimReleased {
-        /// The call number of the step.
-        call: CallNumber,
-    },
+    #[allow(missing_docs, reason = "`call` is the call number of the step")]
+    ClaimReleased { call: CallNumber },
     /// From the attempt that has just started on, changed types read other values from the call's recorded inputs,
     /// evidence or output. Since journal format 9.
     #[non_exhaustive]
@@ -579,10 +580,8 @@ pub enum Entry {
     BreakerPassed(BreakerPass),
     /// Newer code gives the run a deadline, or shortens its deadline. Since journal format 4.
     #[non_exhaustive]
-    DeadlineSet {
-        /// The new deadline.
-        until: Timestamp,
-    },
+    #[allow(missing_docs, reason = "`until` is the new deadline")]
+    DeadlineSet { until: Timestamp },
     /// The run recovers from a loss of commits. Since journal format 14.
     Recovery(RecoveryEvent),
     /// The run looks for a worker that can read its values in full. Since journal format 17.

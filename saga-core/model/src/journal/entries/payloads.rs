@@ -46,6 +46,7 @@ impl Entry {
             | Entry::ClaimRequested { .. }
             | Entry::ClaimTaken { .. }
             | Entry::ClaimDenied { .. }
+            | Entry::DuplicateFound { .. }
             | Entry::ClaimReleased { .. }
             | Entry::AttemptInterrupted { .. }
             | Entry::Looked { .. }

@@ -139,13 +139,14 @@ impl Run {
             Entry::BreakerPassed(ref pass) => self.pass_breaker(pass)?,
 
             // `once` claims: `once`.
-            Entry::ClaimRequested { call, ref name, ref key, remembered } => {
-                self.request_claim(call, name, key, remembered, at)?
+            Entry::ClaimRequested { call, ref name, ref key, remembered, handles_duplicate } => {
+                self.request_claim(call, name, key, remembered, handles_duplicate, at)?
             }
             Entry::ClaimTaken { call } => self.answer_claim(call, ClaimStatus::Taken)?,
             Entry::ClaimDenied { call, holder, in_progress, can_unwind } => {
                 self.answer_claim(call, ClaimStatus::Denied { holder, in_progress, can_unwind })?
             }
+            Entry::DuplicateFound { call, holder } => self.find_duplicate(call, holder)?,
             Entry::ClaimReleased { call } => self.release_claim(call)?,
 
             // Undos: `undos`, `rewinds`.

@@ -13,13 +13,15 @@ impl Run {
         name: &str,
         once_key: &str,
         remembered: Duration,
+        handles_duplicate: bool,
         at: Timestamp,
     ) -> Result<(), Rejection> {
         if self.step(call).is_none() || self.claim(call).is_some() {
             return Err("only a step can request a claim, and only once");
         }
         let status = ClaimStatus::Requested { released: None };
-        let claim = OnceClaim { name: name.to_owned(), key: once_key.to_owned(), remembered, status };
+        let claim =
+            OnceClaim { name: name.to_owned(), key: once_key.to_owned(), remembered, handles_duplicate, status };
         let is_reviewed = self.trusts_claim(call.0 as usize);
         self.update_record(call, |record| {
             record.claim = Some(Box::new(claim));
@@ -36,6 +38,13 @@ impl Run {
         }
         self.set_claim(call, status);
         Ok(())
+    }
+
+    pub(super) fn find_duplicate(&mut self, call: CallNumber, holder: Holder) -> Result<(), Rejection> {
+        if !self.missing_claim(call).is_some_and(|claim| claim.handles_duplicate) {
+            return Err("the call was sent, or its body does not handle a duplicate");
+        }
+        self.answer_claim(call, ClaimStatus::Duplicate { holder })
     }
 
     pub(super) fn release_claim(&mut self, call: CallNumber) -> Result<(), Rejection> {
@@ -70,7 +79,7 @@ impl Run {
         let is_pending = match claim.status {
             ClaimStatus::Requested { .. } => true,
             ClaimStatus::Taken => self.is_void(call),
-            ClaimStatus::Denied { .. } | ClaimStatus::Released => false,
+            ClaimStatus::Denied { .. } | ClaimStatus::Duplicate { .. } | ClaimStatus::Released => false,
         };
         if is_pending {
             self.optional_mut().pending_claims.insert(call);

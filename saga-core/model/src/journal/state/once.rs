@@ -13,6 +13,8 @@ pub struct OnceClaim {
     /// The digest of the tenant, the name and the value.
     pub key: String,
     pub(crate) remembered: Duration,
+    /// Whether the body has made the call with `or_duplicate`.
+    pub handles_duplicate: bool,
     /// How far the call has come with the claim.
     pub status: ClaimStatus,
 }
@@ -30,6 +32,9 @@ pub enum ClaimStatus {
         holder: Holder,
         in_progress: bool,
         can_unwind: bool,
+    },
+    Duplicate {
+        holder: Holder,
     },
     Released,
 }
@@ -76,6 +81,15 @@ impl Run {
     pub fn denied_by(&self, call: CallNumber) -> Option<(Holder, bool)> {
         match self.missing_claim(call)?.status {
             ClaimStatus::Denied { holder, in_progress, .. } => Some((holder, in_progress)),
+            _ => None,
+        }
+    }
+
+    /// Returns the holder whose final effect has made this call a duplicate that the body handles.
+    #[doc(hidden)]
+    pub fn duplicate_of(&self, call: CallNumber) -> Option<Holder> {
+        match self.claim(call)?.status {
+            ClaimStatus::Duplicate { holder } => Some(holder),
             _ => None,
         }
     }

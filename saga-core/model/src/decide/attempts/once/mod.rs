@@ -6,16 +6,21 @@
 //!
 //! The holder's journal is the authority, and the register only points to it. A crash or a late write can therefore
 //! leave a needless register, which the next call takes over, but never an effect without one.
+//!
+//! A call that finds the claim held waits while the holder may give it up, and then opens a review. If the body has
+//! made it with `or_duplicate`, and the holder's effect is confirmed and final, the body gets that answer instead.
 
+mod holder;
 mod register;
 
+pub use holder::HolderRun;
 pub use register::{
-    ClaimRecord, HolderRun, REGISTER_PREFIX, Update, confirm, contend, is_denial_current, register_name, uncontended,
+    ClaimRecord, REGISTER_PREFIX, Update, confirm, contend, is_denial_current, register_name, uncontended,
 };
 
 use crate::contract::{Class, StepContract};
-use crate::decide::{Next, Situation};
-use crate::exchange::{Code, FailureReport};
+use crate::decide::{BodyState, Next, Situation};
+use crate::exchange::{Code, FailureReport, RequestKind, StepErrorRecord};
 use crate::journal::{Action, ClaimStatus, Entry, Holder, Reason, ReviewKind, Run, StepState, Violation};
 use crate::run::{CallNumber, RunId, Timestamp};
 use std::time::Duration;
@@ -23,9 +28,14 @@ use std::time::Duration;
 /// The time for which a claim outlives a purge, if the step declares none: a little over a yearly billing cycle.
 const DEFAULT_REMEMBERED: Duration = Duration::from_secs(400 * 86_400);
 
-/// Returns a wait or a review if the call may not be sent, because it lacks its claim.
+/// Returns a wait, a review or the end of a duplicate if the call may not be sent, because it lacks its claim.
 pub(crate) fn hold_back(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Option<Next> {
     let name = &at.run.missing_claim(call)?.name;
+    if let Some(holder) = at.run.duplicate_of(call) {
+        // The call ends like any that has no effect. Only its answer differs: see `requests`.
+        let error = StepErrorRecord::Unanswered(format!("run {} has already made the same `{name}`", holder.run));
+        return Some(Next::Write(vec![Entry::StepFailed { call, error }]));
+    }
     let Some((Holder { run, call: other }, in_progress)) = at.run.denied_by(call) else {
         // `gates::once_claims` has the driver take the claim in place of this wait, unless it has just tried.
         return Some(at.not_before(next_look_at_holder(at, call), || Next::Suspend { until: None }));
@@ -60,10 +70,32 @@ pub(crate) fn actions(step: &StepState, contract: &StepContract, status: ClaimSt
     actions
 }
 
+/// Returns whether the body is making this call with `or_duplicate`.
+pub fn handles_duplicate(body: &BodyState, call: CallNumber) -> bool {
+    let BodyState::Pending(requests) = body else { return false };
+    let Some(request) = requests.get(call) else { return false };
+    matches!(&request.kind, RequestKind::Step { inputs, .. } if inputs.handles_duplicate())
+}
+
 /// Returns the entry with which a call requests its claim.
-pub fn request(call: CallNumber, name: &str, once_key: String, remembered: Option<Duration>) -> Entry {
+pub fn request(
+    call: CallNumber,
+    name: &str,
+    once_key: String,
+    remembered: Option<Duration>,
+    handles_duplicate: bool,
+) -> Entry {
     let remembered = remembered.unwrap_or(DEFAULT_REMEMBERED);
-    Entry::ClaimRequested { call, name: name.to_owned(), key: once_key, remembered }
+    Entry::ClaimRequested { call, name: name.to_owned(), key: once_key, remembered, handles_duplicate }
+}
+
+/// Returns the entry for an unsent call whose holder has a final effect. A unit test has no register to contend for.
+pub fn conflict(run: &Run, call: CallNumber, other: RunId) -> Entry {
+    let holder = Holder { run: other, call: CallNumber(0) };
+    if run.claim(call).is_some_and(|claim| claim.handles_duplicate) {
+        return Entry::DuplicateFound { call, holder };
+    }
+    Entry::ClaimDenied { call, holder, in_progress: false, can_unwind: false }
 }
 
 /// Returns the calls of `steps` that may have an effect but no claim: they were adopted, or precede the declaration.

@@ -1,8 +1,9 @@
 //! The register of one `once` key, and what a call does after it has read that register.
 
+use super::holder::HolderRun;
 use crate::decide::long_waits;
 use crate::definition::Definition;
-use crate::journal::{ClaimStatus, Entry, Holder, Run, StepStatus};
+use crate::journal::{ClaimStatus, Entry, Holder, Run};
 use crate::run::{CallNumber, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -13,6 +14,10 @@ pub const REGISTER_PREFIX: &str = "once ";
 /// The bounds of the time between two looks at a holder that may still give up its claim.
 const MIN_RECHECK: Duration = Duration::from_millis(250);
 const MAX_RECHECK: Duration = Duration::from_secs(300);
+
+/// A customer may be waiting for the answer to `or_duplicate`. Such a call waits this fraction of its wait so far
+/// between two looks, and any other call all of it.
+const ANSWER_RECHECK_DIVISOR: u32 = 8;
 
 /// Returns the name of the register that holds the claim on this `once` key.
 pub fn register_name(once_key: &str) -> String {
@@ -68,41 +73,15 @@ impl ClaimRecord {
     }
 }
 
-/// The run that a [`ClaimRecord`] names.
-#[derive(Debug, Clone, Copy)]
-pub enum HolderRun<'a> {
-    /// Its durable state.
-    Loaded(&'a Run),
-    /// Its journal cannot be read.
-    Unreadable {
-        /// Whether the store lists the run as ended.
-        has_ended: bool,
-    },
-    /// It is no longer in the store.
-    Purged,
-}
-
 impl HolderRun<'_> {
     /// Returns whether the claim in `record` has ended, although its register remains.
     fn is_stale(self, record: &ClaimRecord, now: Timestamp) -> bool {
         let holder = record.holder;
         match self {
-            HolderRun::Loaded(other) => other.is_void(holder.call),
+            HolderRun::Loaded(other, _) => other.is_void(holder.call),
             HolderRun::Purged => record.until <= now,
             HolderRun::Unreadable { .. } => false,
         }
-    }
-
-    fn is_in_progress(self, call: CallNumber) -> bool {
-        match self {
-            HolderRun::Loaded(other) => is_in_progress(other, call),
-            HolderRun::Unreadable { has_ended } => !has_ended,
-            HolderRun::Purged => false,
-        }
-    }
-
-    fn can_unwind(self) -> bool {
-        matches!(self, HolderRun::Loaded(other) if other.ended().is_none() && !other.has_confirmed_pivot())
     }
 }
 
@@ -159,24 +138,30 @@ pub fn contend(
     }
 
     let in_progress = holder_run.is_in_progress(holder.call);
-    let can_unwind = holder_run.can_unwind();
+    let can_unwind = may_be_undone(run, call, holder, holder_run);
     // The call has not been sent. If it was, before its step declared `once`, it is too late to wait.
     if let Some(claim) = run.missing_claim(call) {
-        if let HolderRun::Loaded(other) = holder_run
+        if let HolderRun::Loaded(other, _) = holder_run
             && let Some(step) = run.step(call)
         {
             // The holder's payment may still be declined, or its order may fail and be refunded. A holder in review may
-            // take days, however.
+            // take days, however. Only a call that can end with an answer waits for it, in place of a second review.
             let may_give_up = in_progress || (can_unwind && !are_close_relatives(run, other));
-            let is_advancing = other.open_review().is_none();
-            let may_be_released_soon = (may_give_up && is_advancing) || races_against(run, definition, holder);
+            let is_worth_waiting = other.open_review().is_none() || claim.handles_duplicate;
+            let may_be_released_soon = (may_give_up && is_worth_waiting) || races_against(run, definition, holder);
             if may_be_released_soon && now < long_waits::review_time(step.intended, held_since(record, other)) {
-                return Update::Wait(now.plus(now.since(step.intended).clamp(MIN_RECHECK, MAX_RECHECK)));
+                let waited = now.since(step.intended);
+                let interval = if claim.handles_duplicate { waited / ANSWER_RECHECK_DIVISOR } else { waited };
+                return Update::Wait(now.plus(interval.clamp(MIN_RECHECK, MAX_RECHECK)));
             }
         }
         let is_released_by_a_person = claim.status == ClaimStatus::Requested { released: Some(holder) };
         if is_released_by_a_person && !in_progress {
             return take_over(run, own, record);
+        }
+        let is_final = holder_run.is_confirmed(holder.call) && !in_progress && !can_unwind;
+        if claim.handles_duplicate && is_final {
+            return Update::Swap(Some(record.clone()), Some(Box::new(Entry::DuplicateFound { call, holder })));
         }
     }
 
@@ -193,8 +178,17 @@ pub fn is_denial_current(
     now: Timestamp,
 ) -> bool {
     let is_same_holder = run.denied_by(call).is_some_and(|(holder, _)| holder == record.holder);
-    let may_give_up = holder_run.is_in_progress(record.holder.call) || holder_run.can_unwind();
+    let may_give_up =
+        holder_run.is_in_progress(record.holder.call) || may_be_undone(run, call, record.holder, holder_run);
     is_same_holder && may_give_up && !holder_run.is_stale(record, now)
+}
+
+/// Returns whether the holder's run may still undo the effect that keeps `call` from being sent.
+fn may_be_undone(run: &Run, call: CallNumber, holder: Holder, holder_run: HolderRun<'_>) -> bool {
+    // The holder's run is past its pivot, and its payment is in a race that it may still lose. An operator can see that
+    // in the run, but a body cannot.
+    let answers_the_body = run.claim(call).is_some_and(|claim| claim.handles_duplicate);
+    holder_run.can_unwind(holder.call) || (answers_the_body && holder_run.can_withdraw(holder.call))
 }
 
 /// Returns the time at which the holder took its claim.
@@ -226,20 +220,4 @@ fn races_against(run: &Run, definition: &Definition, holder: Holder) -> bool {
     }
     // If all open calls wait for claims, no branch can advance and decide the race.
     run.open_waits().next().is_some() || run.open_steps().any(|(open, _)| run.missing_claim(open).is_none())
-}
-
-/// Returns whether the call's step or undo is unfinished.
-fn is_in_progress(run: &Run, call: CallNumber) -> bool {
-    let Some(step) = run.step(call) else { return false };
-    if run.ended().is_some() {
-        return false;
-    }
-    match step.status {
-        StepStatus::Open => true,
-        StepStatus::Done { .. } => {
-            let effect_stays = step.kept || (run.goes_forward(call) && run.stands(call));
-            !effect_stays
-        }
-        StepStatus::Failed { .. } => false,
-    }
 }
