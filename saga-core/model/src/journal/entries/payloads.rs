@@ -47,6 +47,7 @@ impl Entry {
             | Entry::ClaimRequested { .. }
             | Entry::ClaimTaken { .. }
             | Entry::ClaimDenied { .. }
+            | Entry::DuplicateFound { .. }
             | Entry::ClaimReleased { .. }
             | Entry::AttemptInterrupted { .. }
             | Entry::Looked { .. }
