@@ -276,6 +276,7 @@ const _: () = {
                     __s4,
                     __s5,
                 ) as ::saga_core::__private::StepsOn<P>>::register(__table);
+                __table.ignore_outputs(<Self as ::saga_core::SagaType>::STEPS, &[1]);
             }
         }
         impl ::saga_core::__private::Site for order {}

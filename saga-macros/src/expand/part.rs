@@ -43,7 +43,7 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
     let order =
         if assertions.is_empty() && warnings.is_empty() { String::new() } else { order(part, "read::<__Reading>") };
     let remainder =
-        text::code(&part.settings, &[registration(graph, true), placeholder_macros(&part.graph), order].concat());
+        text::code(&part.settings, &[registration(part, graph), placeholder_macros(&part.graph), order].concat());
     let shapes = shapes(graph);
     let of_parts = signals_of_parts(krate, graph);
     let children = text::code(&part.settings, &super::children::implementation(name, graph));

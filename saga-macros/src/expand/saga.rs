@@ -79,10 +79,8 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     // The items that follow it.
     let OrderChecks { order, reading, assertions, warnings } =
         if sound { order_checks(saga, &steps, errors) } else { OrderChecks::default() };
-    let remainder = text::code(
-        &saga.settings,
-        &[registration(graph, false), site(name), placeholder_macros(graph), order].concat(),
-    );
+    let remainder =
+        text::code(&saga.settings, &[registration(saga, graph), site(name), placeholder_macros(graph), order].concat());
     // An invalid saga accepts every signal, to avoid follow-up errors. So does a saga with parts, whose signals are
     // checked at run time, when they are sent.
     let awaits = match sound && parts.is_none() {
@@ -244,7 +242,7 @@ fn declared(saga: &SagaModel, steps: &str) -> String {
 
 /// Returns the source that follows `impl RunsOn for Name`. The header is generated separately, so that errors point at
 /// the saga's name.
-pub(super) fn registration(graph: &Graph, is_part: bool) -> String {
+pub(super) fn registration(saga: &SagaModel, graph: &Graph) -> String {
     const PART_ON: &str = "::saga_core::__private::generated::PartOn<P>";
     let steps = steps(&outline::steps(graph));
     let of_part = |part| (format!(", __s{part}: {PART_ON}"), format!("<__s{part} as {PART_ON}>::register(__table);"));
@@ -252,14 +250,28 @@ pub(super) fn registration(graph: &Graph, is_part: bool) -> String {
     let started = graph.sites().filter_map(|(_, site)| Some((site.path, site.child?)));
     let children: String =
         started.map(|(start, saga)| format!("<__s{start}<__s{saga}>>::register(__table);")).collect();
-    let part = if is_part { "__table.add_part::<Self>();" } else { "" };
+    let part = if saga.is_part { "__table.add_part::<Self>();" } else { "" };
+    let ignored = ignored_outputs(saga, graph);
     format!(
         "where {steps}: ::saga_core::__private::StepsOn<P> {bounds} {{
             fn register(__table: &mut ::saga_core::__private::StepTable<P>) {{
-                <{steps} as ::saga_core::__private::StepsOn<P>>::register(__table); {parts} {children}{part}
+                <{steps} as ::saga_core::__private::StepsOn<P>>::register(__table); {ignored} {parts} {children}{part}
             }}
         }}"
     )
+}
+
+/// Returns the source that registers the steps whose output the body never uses, by their positions in `STEPS`.
+fn ignored_outputs(saga: &SagaModel, graph: &Graph) -> String {
+    let steps = outline::steps(graph);
+    let position = |path: &usize| steps.iter().position(|step| step == path);
+    let positions = Vec::from_iter(saga.steps_with_ignored_output().iter().filter_map(position));
+    if positions.is_empty() {
+        return String::new();
+    }
+    let owner =
+        if saga.is_part { "__Recorded as ::saga_core::__private::Reading" } else { "Self as ::saga_core::SagaType" };
+    format!("__table.ignore_outputs(<{owner}>::STEPS, &{positions:?});")
 }
 
 /// Returns the impls that produce our own error message when another body awaits this saga like a step.

@@ -9,6 +9,7 @@ mod conditional;
 mod desugar;
 mod graph;
 mod hoist;
+mod ignored_outputs;
 mod inline_errors;
 mod jumps;
 mod krate;

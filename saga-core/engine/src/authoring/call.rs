@@ -1,6 +1,6 @@
 //! The future that a call of a step returns.
 
-use super::evidence::{Done, recorded};
+use super::evidence::{Done, recorded, skipped};
 use super::inputs::{InputReader, InputWriter};
 use super::step::{Attempt, Operation, Step};
 use saga_model::decide::StepReader;
@@ -127,6 +127,9 @@ impl<S: Step> Future for Call<'_, S> {
         let callee = const { &Callee::of::<S>(inputs_reader::<S>(), full_readers::<S>()) };
         let Call { saga, state, .. } = &mut *self;
         if let Some((call, answer)) = state.advance(saga, S::CONTRACT.name, callee, context.waker()) {
+            if answer == Answer::Nothing {
+                return Poll::Ready(Ok(skipped(saga.exchange.run(), call)));
+            }
             match step_result(call, answer) {
                 Ok(result) => return Poll::Ready(result.map(|output| recorded(saga.exchange.run(), call, output))),
                 Err(fault) => saga.exchange.fail(fault),

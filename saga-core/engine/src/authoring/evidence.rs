@@ -21,18 +21,30 @@ use std::ops::Deref;
 pub struct Done<S: Step> {
     run: RunId,
     pub(super) call: CallNumber,
-    output: S::Output,
+    /// `None` if an operator has skipped the step. Only a body that drops the evidence at once gets that.
+    output: Option<S::Output>,
 }
 
 /// Creates evidence from a recorded output. It is a free function so that the compiler never suggests it to users.
 pub(crate) fn recorded<S: Step>(run: RunId, call: CallNumber, output: S::Output) -> Done<S> {
-    Done { run, call, output }
+    Done { run, call, output: Some(output) }
+}
+
+/// Creates the value that the call of a skipped step returns.
+pub(super) fn skipped<S: Step>(run: RunId, call: CallNumber) -> Done<S> {
+    Done { run, call, output: None }
+}
+
+/// Passes on the output of a step. A worker whose code uses that output leaves a run that has skipped the step.
+fn present<T>(output: Option<T>) -> T {
+    let Some(output) = output else { unreachable!("the body uses the output of a step that an operator has skipped") };
+    output
 }
 
 impl<S: Step> Done<S> {
     /// Returns the output and gives up the proof. The engine still undoes the step if the run is undone.
     pub fn into_inner(self) -> S::Output {
-        self.output
+        present(self.output)
     }
 }
 
@@ -60,7 +72,7 @@ impl<'de, S: Step + Kept> Deserialize<'de> for Done<S> {
 impl<S: Step> Deref for Done<S> {
     type Target = S::Output;
     fn deref(&self) -> &S::Output {
-        &self.output
+        present(self.output.as_ref())
     }
 }
 
@@ -70,7 +82,7 @@ where
     S::Output: PartialEq<T>,
 {
     fn eq(&self, other: &T) -> bool {
-        self.output == *other
+        **self == *other
     }
 }
 
@@ -80,7 +92,7 @@ where
     S::Output: fmt::Display,
 {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.output.fmt(f)
+        fmt::Display::fmt(&**self, f)
     }
 }
 

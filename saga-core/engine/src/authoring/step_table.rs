@@ -5,7 +5,8 @@ use super::step::{AttemptEnd, Operation};
 use super::{Attempt, AttemptCx, DecodeError, EnvironmentOf, FindsEnvironment, Identity, InputReader, Step, StepCx};
 use saga_model::contract::{Class, Idempotency, StepContract};
 use saga_model::decide::Outcome;
-use saga_model::definition::Definition;
+use saga_model::definition::outline::Chain;
+use saga_model::definition::{Definition, NodeKind};
 use saga_model::exchange::Code;
 use saga_model::journal::Phase;
 use saga_model::journaled::Journaled;
@@ -35,6 +36,8 @@ pub struct StepTable<P> {
 pub(crate) struct Types {
     pub(crate) steps: Vec<Identity>,
     pub(crate) readers: Vec<saga_model::decide::StepReader>,
+    /// The name of a step, for each of its `readers` that comes from a body which never uses its output.
+    ignored_outputs: Vec<&'static str>,
     /// The children and the detached sagas.
     pub(crate) children: Vec<(&'static Definition, Identity)>,
     /// The parts, including nested ones.
@@ -53,6 +56,19 @@ pub(crate) struct PayloadShapes {
 }
 
 impl Types {
+    /// Returns the steps whose output neither the saga nor any of its parts uses.
+    pub(crate) fn unused_outputs(&self) -> Vec<&'static str> {
+        let mut unused = Vec::new();
+        for name in &self.ignored_outputs {
+            let callers = self.readers.iter().filter(|reader| reader.name == *name).count();
+            let ignoring_callers = self.ignored_outputs.iter().filter(|other| *other == name).count();
+            if ignoring_callers == callers && !unused.contains(name) {
+                unused.push(*name);
+            }
+        }
+        unused
+    }
+
     pub(crate) fn parts_by_path(&self) -> impl Iterator<Item = (&'static str, &'static Definition)> {
         self.parts.iter().map(|(definition, identity)| (identity.path(), *definition))
     }
@@ -128,6 +144,19 @@ impl<P> StepTable<P> {
         });
         self.types.readers.push(super::call::step_reader::<S>());
         self.extras.extend(S::EXTRAS.map(|extras| (S::CONTRACT.name, extras)));
+    }
+
+    /// Records that a body never uses the outputs of those of its `steps` that are at these positions.
+    #[doc(hidden)]
+    pub fn ignore_outputs(&mut self, steps: Chain<NodeKind>, positions: &[usize]) {
+        let nodes = std::iter::successors(Some(&steps), |chain| chain.rest).flat_map(|chain| chain.here);
+        for (position, node) in nodes.enumerate() {
+            if let NodeKind::Step(contract) = node
+                && positions.contains(&position)
+            {
+                self.types.ignored_outputs.push(contract.name);
+            }
+        }
     }
 
     /// Without an environment, the result has only the steps' declarations.

@@ -29,6 +29,7 @@ use crate::storage::codec;
 use crate::storage::writer::{Committed, Writer};
 use crate::sync::Mutex;
 use saga_model::decide::Command;
+use saga_model::decide::directive::Directive;
 use saga_model::journal::{Decision, QUARANTINE_REVIEW, Run};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
@@ -178,6 +179,22 @@ impl Client {
         }
         let command = Command::Decide { review, decision, by: by.to_owned(), note: note.to_owned() };
         self.post(self.item(run, InboxKind::Decision { review }, command, by, note)?).await.map(drop)
+    }
+
+    /// Decides the review of a refused `retriable` step by skipping that step: it counts as not applied, and the body
+    /// continues after it. `note` gives the reason.
+    ///
+    /// A worker applies the decision after this call returns. It refuses the decision, and the review stays open, if
+    /// the step may have an effect or the saga needs its result.
+    ///
+    /// # Errors
+    /// Fails with [`Refused::ReviewNotOpen`].
+    pub async fn skip(&self, run: RunId, review: u32, by: &str, note: &str) -> Result<(), ClientError> {
+        if self.inspect(run).await?.open_review().is_none_or(|open| open.number != review) {
+            return Err(Refused::ReviewNotOpen { run, review }.into());
+        }
+        let skip = Directive::Skip { review, by: by.to_owned(), note: note.to_owned() };
+        self.post(InboxPost { note: note.to_owned(), ..self.directive_item(run, &skip, by)? }).await.map(drop)
     }
 
     /// Returns the complete state of a run, folded from its journal. Intended for consoles and tests.

@@ -57,6 +57,7 @@ impl RunDriver {
         let in_full = &self.registered.in_full;
         StepTypes {
             readers: &self.registered.types.readers,
+            unused_outputs: &self.registered.unused_outputs,
             saga_inputs: if self.has_own_input { None } else { Some(in_full) },
             unreadable_signal: self.inbox.held_signal.as_ref(),
             after_undo: if self.registered.after_undo.is_some() { Some(in_full) } else { None },

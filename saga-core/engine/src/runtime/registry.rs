@@ -11,7 +11,7 @@ use crate::authoring::{
 use crate::storage::new_run;
 use crate::sync::Mutex;
 use saga_model::contract::{Breaker, Keep, KeyMemory, QuietPeriod, RaisedTimeout};
-use saga_model::decide::RetryDefaults;
+use saga_model::decide::{RetryDefaults, skip};
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::{
     Definition, LimitNotes, NodeKind, On, Origin, ResultShapes, Revealed, Revision, SignalNotes, StepNotes,
@@ -47,6 +47,8 @@ pub(crate) struct RegisteredSaga {
     pub(crate) exclusive: Option<Exclusive>,
     /// Whether `exclusive` comes from a later version of the saga.
     pub(crate) inherits_exclusive: bool,
+    /// The names of its steps whose output it never uses.
+    pub(crate) unused_outputs: Vec<&'static str>,
     /// The names of its steps that have a limit.
     pub(crate) limited: Vec<&'static str>,
     /// The names of its steps that declare `once`.
@@ -92,6 +94,7 @@ impl RegisteredSaga {
             has_configured_owner: false,
             row: row_of::<S>(),
             changed_keys: Arc::new(once.iter().map(|step| (*step, Finding::default())).collect()),
+            unused_outputs: types.unused_outputs(),
             limited: steps.names_with(|extras| extras.limit.is_some()),
             once,
             steps,
@@ -444,6 +447,7 @@ impl Registry {
         let approvals = saga.definition.calls().filter(|(_, family)| family.has_approval);
         let writes = saga.definition.steps().into_iter().filter(|step| !step.is_read_only());
         let success_edges = (0..).zip(saga.definition.edges).filter(|(_, edge)| edge.on == On::Done);
+        let is_skippable = |step: &&str| skip::is_skippable(saga.definition, saga.keeps, &saga.unused_outputs, step);
         // If another body has started the runs, it may have passed its parameters elsewhere, so they stay hidden.
         let unredacted_parameters =
             if saga.is_current() { saga.input_uses.unredacted(saga.definition) } else { BTreeSet::new() };
@@ -467,6 +471,7 @@ impl Registry {
             lasting: saga.definition.lasting_by_call(),
             staying_in_children: saga.definition.staying_in_children(),
             approvals: approvals.map(|(name, _)| name.to_owned()).collect(),
+            skippable: saga.unused_outputs.iter().copied().filter(is_skippable).map(str::to_owned).collect(),
             input: JsonShape::parameters(input),
             outputs: saga.steps.shapes(schemas).chain(children).collect(),
             signals: Some(signals.collect()),

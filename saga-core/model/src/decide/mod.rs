@@ -74,7 +74,7 @@ pub use gates::key_review_time;
 pub use inbox::late_items::{LateItem, survive_late_item};
 pub use inbox::requested_review::retrying_calls;
 pub use inbox::review_decisions::left;
-pub use inbox::{effect_reports, rewind};
+pub use inbox::{effect_reports, rewind, skip};
 pub use inputs::command::{ChildEffect, Command, Item};
 pub use inputs::directive;
 pub use inputs::key_stall::{KeyStall, KeyWait};

@@ -77,6 +77,9 @@ pub struct Values {
     /// The steps that declare `approval`, and the children that have such a step themselves or in a descendant.
     #[serde(default)]
     pub approvals: BTreeSet<String>,
+    /// The steps that an operator may skip after a refusal.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub skippable: BTreeSet<String>,
     /// The indices of the edges that only a successful step takes. A stored edge does not tell this.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub success_edges: BTreeSet<usize>,
@@ -256,6 +259,7 @@ impl Values {
         values.staying_in_children.extend(later.staying_in_children);
         values.approvals.extend(later.approvals);
         values.revealed = later.revealed;
+        values.skippable = later.skippable;
         // The graph is that of the later version, whose body may also redact other values.
         values.success_edges = later.success_edges;
         values.unredacted_parameters = BTreeSet::new();

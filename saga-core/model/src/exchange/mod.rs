@@ -171,7 +171,7 @@ pub enum Answer {
     Signal(Option<Payload>),
     /// The sleep is over.
     Slept,
-    /// The request completed without a value.
+    /// The request completed without a value, or an operator skipped the step.
     Nothing,
     /// A time, a UUID, or the ID of a detached run.
     Value(Payload),

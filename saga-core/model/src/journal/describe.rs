@@ -69,6 +69,7 @@ pub fn entry(entry: &Entry) -> String {
         Entry::StepDone { by, .. } => format!("is applied, says {}", source_text(*by)),
         Entry::StepFailed { error: StepErrorRecord::Unanswered(text), .. } => format!("is not applied: {text}"),
         Entry::StepFailed { .. } => "is not applied".to_owned(),
+        Entry::StepSkipped(_) => "is skipped: the saga continues without it".to_owned(),
         Entry::Undone { by, .. } => format!("is undone, says {}", source_text(*by)),
         Entry::Kept { .. } => "stays, as declared".to_owned(),
         Entry::ChildRecalled { .. } => "the child is asked to undo what it did".to_owned(),

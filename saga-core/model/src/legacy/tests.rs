@@ -30,6 +30,7 @@ fn directives_are_stored_as_reserved_signals() {
             r#"{"report":{"call":2,"applied":["7"],"at":null,"at_latest":null,"evidence":"e","by":"anna"}}"#,
         ),
         (Directive::OpenReview { by: by(), calls: vec![call] }, r#"{"open_review":{"by":"anna","calls":[2]}}"#),
+        (Directive::Skip { review: 1, by: by(), note: why() }, r#"{"skip":{"review":1,"by":"anna","note":"typo"}}"#),
         (Directive::Wake, r#""wake""#),
     ] {
         let body = format!(r#"{{"signal":{{"name":"typed_sagas::directive","payload":{payload:?}}}}}"#);

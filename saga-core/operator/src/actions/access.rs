@@ -115,6 +115,7 @@ impl Operator {
             }
             A::Note { run, .. } => self.require_visible(*run).await.map(drop),
             A::Decide { run, review, .. }
+            | A::Skip { run, review, .. }
             | A::Answer { run, review, .. }
             | A::Approve { run, review, .. }
             | A::Withdraw { run, review, .. }

@@ -3,6 +3,7 @@
 use super::batch_operation::{BatchAction, BatchOperation};
 use super::legacy::{REWIND, WITHDRAW_REWIND};
 use crate::role::decision_operation;
+use crate::views::SKIP;
 use crate::{Effect, Right, is_sensitive};
 use saga_model::contract::LimitSize;
 use saga_model::exchange::cut;
@@ -68,6 +69,10 @@ pub enum OperatorAction {
     /// Decides a review, or proposes the decision if it needs two people. `seen` is
     /// [`ReviewView::length`](crate::ReviewView::length).
     Decide { run: RunId, review: u32, decision: Decision, seen: Option<u64> },
+    /// Decides the review of a refused `retriable` step by skipping that step: it counts as not applied, and the body
+    /// continues after it. [`Operator::skip_state`](crate::Operator::skip_state) tells whether that is possible. It
+    /// needs the same role and approval as `MarkNotApplied`. Workers of releases up to 0.1.3 dismiss it.
+    Skip { run: RunId, review: u32, seen: Option<u64> },
     /// Answers a review that asks for a signal. `value` is JSON, as [`Form::fill`](crate::Form::fill) returns it.
     Answer { run: RunId, review: u32, value: String },
     /// Approves the decision that another person proposed at [`proposed_at`](crate::Proposed::at). If the proposal
@@ -151,6 +156,7 @@ impl OperatorAction {
             Self::Rewind { .. } | Self::Signal { .. } | Self::Answer { .. } | Self::SkipMessage { .. } => Right::Decide,
             Self::Ask { .. } => Right::Decide,
             Self::Decide { decision, .. } => Right::of(decision.action()),
+            Self::Skip { .. } => Right::of(Action::MarkNotApplied),
             Self::Approve { .. } => Right::Approve,
             Self::PauseSaga { .. } | Self::ResumeSaga { .. } | Self::SetLimit { .. } | Self::SetMaintenance { .. } => {
                 Right::Pause
@@ -185,6 +191,7 @@ impl OperatorAction {
             Self::Note { .. } => "add notes",
             Self::Start(_) | Self::Restart { .. } => "start runs",
             Self::Decide { decision, .. } => decision_operation(decision.action()),
+            Self::Skip { .. } => decision_operation(Action::MarkNotApplied),
             Self::Answer { .. } => "answer reviews",
             Self::Approve { .. } => Right::Approve.description(),
             Self::Assign { .. } => "assign reviews",
@@ -237,6 +244,7 @@ impl OperatorAction {
                 | Self::Ask { .. }
                 | Self::Note { .. }
                 | Self::Decide { .. }
+                | Self::Skip { .. }
                 | Self::Answer { .. }
                 | Self::Approve { .. }
                 | Self::Withdraw { .. }
@@ -279,6 +287,9 @@ impl OperatorAction {
             Self::Decide { run, review, decision, seen } => {
                 let name = decision_name(*review, decision.action());
                 AuditRecord { seen: *seen, ..of_review(name, run, review, decision_detail(*review, decision)) }
+            }
+            Self::Skip { run, review, seen } => {
+                AuditRecord { seen: *seen, ..of_review(SKIP, run, review, SKIP.to_owned()) }
             }
             Self::Answer { run, review, .. } => of_review("answer", run, review, "answer".to_owned()),
             Self::Approve { run, review, seen, .. } => {

@@ -7,6 +7,7 @@ use super::batch_operation::BatchOperation;
 use super::interventions::AuditPosition;
 use crate::Operator;
 use crate::client::if_readable;
+use crate::views::is_skip;
 use saga_engine::ClientError;
 use saga_model::journal::{Action, ReviewKind, Run, Violation};
 use saga_model::run::RunId;
@@ -46,6 +47,9 @@ impl Operator {
                 let Some(ListedReview { proposal: Some(proposal), .. }) = &row else { return Ok(Ok(false)) };
                 if proposal.at > *proposed_at {
                     return refuse("its proposal was made after the preview");
+                }
+                if is_skip(proposal) {
+                    return refuse("its proposal is to skip a step: approve it individually");
                 }
                 *proposed_at = proposal.at;
                 let decision = proposal.action;

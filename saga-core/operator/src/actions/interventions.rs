@@ -9,6 +9,7 @@
 use super::legacy::{RESTART, RestartLink};
 use crate::client::if_readable;
 use crate::role::joint_name;
+use crate::views::SKIP;
 use crate::{OperatorClient, is_sensitive};
 use saga_engine::ClientError;
 use saga_model::journal::{Action, Run};
@@ -126,7 +127,7 @@ impl OperatorClient {
         let mut found = Handling::default();
         let is_individual_decision = |record: &AuditRecord| {
             let settles = Action::named(&record.action).is_some_and(|action| action != Action::Escalate);
-            record.batch.is_none() && (settles || record.action == "approve")
+            record.batch.is_none() && (settles || record.action == "approve" || record.action == SKIP)
         };
         // Each run of the family, with whether a restart of it would do the same work as this run. That is the case for
         // this run and its ancestors, unless they have begun to unwind.

@@ -109,6 +109,7 @@ impl Operator {
                 A::Decide { run, review, decision, .. } => {
                     whole.decide_review(execution, *run, *review, decision.clone()).await
                 }
+                A::Skip { run, review, .. } => whole.skip_step(execution, *run, *review).await,
                 A::Answer { run, review, value } => whole.answer_review(execution, *run, *review, value).await,
                 A::Approve { run, review, proposed_at, output, .. } => {
                     whole.approve_proposal(execution, *run, *review, *proposed_at, output.as_deref()).await

@@ -8,10 +8,11 @@ use crate::client::if_readable;
 use crate::role::joint_name;
 use crate::rules::family::Member;
 use crate::rules::validation::check_owner;
-use crate::views::{open_proposal, shows_proposed_output};
+use crate::views::{SKIP, is_skip, may_be_skipped, open_proposal, shows_proposed_output};
 use crate::{Operator, Refusal, Right, is_sensitive};
 use saga_engine::{ClientError, client::quarantine, storage::codec};
 use saga_model::decide::Command;
+use saga_model::decide::directive::Directive;
 use saga_model::journal::{Action, Decision, QUARANTINE_REVIEW, ReviewKind, Run, Settlement, Violation};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
@@ -33,6 +34,7 @@ impl Operator {
             return refuse(Refused::ReviewNotOpen { run, review });
         };
         check_undecided(&row)?;
+        self.check_no_pending_skip(&row).await?;
         let action = decision.action();
         if !row.review.actions.contains(&action) {
             return refuse(Refused::NotOffered { run, review, action });
@@ -55,12 +57,10 @@ impl Operator {
         }
         // The checks have passed. Store a proposal if two people are needed, and otherwise submit the decision.
         if execution.details.proposes {
-            return self.propose_decision(execution, &row, decision).await;
+            let command = Command::Decide { review, decision, by: self.id(), note: execution.record.why.clone() };
+            return self.propose_decision(execution, &row, action, command).await;
         }
-        if let Some(Proposal { by, action, .. }) = &row.proposal {
-            // Keep the words "what … proposed": `AuditRecord::gave_up_proposal_of` searches for them.
-            execution.record.detail += &format!("; what {by} proposed ({action}) is given up");
-        }
+        note_overridden_proposal(execution, &row);
         let outcome = self.submit_decision(execution, &row, &decision, &self.id(), execution.reason()).await?;
         if let (Decision::Escalate { owner }, Some(_)) = (decision, &row.assignee) {
             // Clear the assignee, who belongs to the previous owner's team. Ignore a refusal, which only means that the
@@ -71,6 +71,62 @@ impl Operator {
             drop(self.write(Change::Assign { run, review, to: None }, record).await?);
         }
         Ok(outcome)
+    }
+
+    pub(super) async fn skip_step(&self, execution: &mut Execution<'_>, run: RunId, review: u32) -> ActionResult {
+        let Some(row) = self.client.review(run, review).await? else {
+            return refuse(Refused::ReviewNotOpen { run, review });
+        };
+        self.check_skip(execution, &row).await?;
+        execution.details.proposes = self.client.needs_two(&row, Action::MarkNotApplied).await?;
+        if execution.details.proposes {
+            let command = skip_command(review, &self.id(), execution.reason())?;
+            return self.propose_decision(execution, &row, Action::MarkNotApplied, command).await;
+        }
+        note_overridden_proposal(execution, &row);
+        self.submit_skip(execution, &row, &self.id(), execution.reason()).await
+    }
+
+    /// Runs the checks that the proposal of a skip and its approval share.
+    async fn check_skip(&self, execution: &mut Execution<'_>, row: &ListedReview) -> ActionResult<()> {
+        check_undecided(row)?;
+        self.check_no_pending_skip(row).await?;
+        if let Some(reason) = self.client.skip_refusal(row.review.run, row.review.review).await? {
+            return refuse(Refusal::InvalidState(reason.to_owned()));
+        }
+        self.cover_review(execution, row, Action::MarkNotApplied).await
+    }
+
+    /// Refuses a review whose skip waits for a worker. The row of the review does not show that: see `submit_skip`.
+    async fn check_no_pending_skip(&self, row: &ListedReview) -> ActionResult<()> {
+        if !may_be_skipped(row.review.reason, &row.review.last) {
+            return Ok(());
+        }
+        for (_, directive) in self.engine().directives(row.review.run).await? {
+            if let Directive::Skip { review, by, .. } = directive
+                && review == row.review.review
+            {
+                let message = format!("{by} has skipped the step already, and a worker will carry that out");
+                return refuse(Refusal::InvalidState(message));
+            }
+        }
+        Ok(())
+    }
+
+    /// Posts a skip as a signal, not as a decision. The store accepts no further decision until a worker has settled or
+    /// refused the last one, and a worker of an earlier release would do neither.
+    async fn submit_skip(&self, execution: &Execution<'_>, row: &ListedReview, by: &str, note: &str) -> ActionResult {
+        let run = row.review.run;
+        let review = row.review.review;
+        if execution.record.seen.is_some_and(|seen| seen != row.length) {
+            return refuse(self.moved_on(run).await?);
+        }
+        let record = execution.proceed()?;
+        let kind = InboxKind::Signal { name: Directive::SIGNAL_NAME.to_owned() };
+        let post = Change::Post(self.inbox_post(execution, run, kind, skip_command(review, by, note)?, note)?);
+        let outcome = Accepted::Decided { run, review, seen: row.length };
+        let written = self.write_decisive(execution, post, record, outcome).await?;
+        self.explain(written, run, review).await
     }
 
     /// Adds the state that a decision about this review depends on to the plan.
@@ -128,22 +184,21 @@ impl Operator {
         &self,
         execution: &Execution<'_>,
         row: &ListedReview,
-        decision: Decision,
+        action: Action,
+        mut command: Command,
     ) -> ActionResult {
         let run = row.review.run;
         let review = row.review.review;
-        let action = decision.action();
         if let Some(earlier) = row.proposal.as_ref().filter(|proposal| self.is_self(&proposal.by)) {
-            let message =
-                format!("you have proposed {} already: withdraw that first, to propose something else", earlier.action);
+            let name = stored_name(earlier);
+            let message = format!("you have proposed {name} already: withdraw that first, to propose something else");
             return refuse(Refusal::InvalidState(message));
         }
-        if let Some(Proposal { by, at, action, .. }) = row.proposal.clone() {
-            let decision = decision_name(review, action).replace('_', " ");
-            return refuse(Refusal::AlreadyProposed { by, at, decision });
+        if let Some(earlier) = &row.proposal {
+            let decision = proposal_name(review, earlier).replace('_', " ");
+            return refuse(Refusal::AlreadyProposed { by: earlier.by.clone(), at: earlier.at, decision });
         }
         let record = AuditRecord { action: "propose".to_owned(), ..execution.proceed()? };
-        let mut command = Command::Decide { review, decision, by: self.id(), note: record.why.clone() };
         let body = codec::encode_command(&mut command, self.encoding()).map_err(ClientError::from)?;
         // The store sets the time.
         let proposal = Proposal { by: self.id(), at: Timestamp(0), action, note: record.why.clone(), body };
@@ -188,6 +243,12 @@ impl Operator {
         if self.is_self(by) {
             return refuse(Refusal::OwnProposal);
         }
+        if row.proposal.as_ref().is_some_and(is_skip) {
+            self.check_skip(execution, row).await?;
+            execution.record.detail = format!("{SKIP}, proposed by {by} at {at}: {note}");
+            return self.submit_skip(execution, row, &joint_name(by, &self.id()), note).await;
+        }
+        self.check_no_pending_skip(row).await?;
         let Ok(Command::Decide { decision, .. }) = serde_json::from_slice(body) else {
             return refuse(Refusal::InvalidState(
                 "the proposal cannot be read: withdraw it and propose it again".to_owned(),
@@ -216,13 +277,13 @@ impl Operator {
     ) -> ActionResult {
         let row = self.client.review(run, review).await?;
         check_seen_proposal(seen, row.as_ref().and_then(open_proposal).map(|proposal| proposal.at))?;
-        let Some(Proposal { by, at, action, .. }) = row.and_then(|row| row.proposal) else {
+        let Some(proposal @ Proposal { by, at, .. }) = &row.and_then(|row| row.proposal) else {
             return refuse(Refused::NothingProposed { run, review });
         };
         // Keep the words "what … proposed": `AuditRecord::in_words` searches for them.
-        execution.record.detail = format!("what {by} proposed: {}", decision_name(review, action).replace('_', " "));
-        execution.details.proposal = Some(at);
-        self.authorize_withdrawal(&by)?;
+        execution.record.detail = format!("what {by} proposed: {}", proposal_name(review, proposal).replace('_', " "));
+        execution.details.proposal = Some(*at);
+        self.authorize_withdrawal(by)?;
         self.finish(execution, Change::Withdraw { run, review }).await
     }
 
@@ -352,6 +413,27 @@ impl Operator {
         let names: Vec<String> =
             left.iter().filter_map(|call| name(&folded, *call)).take(100).chain(below.take(40)).collect();
         Ok(format!("; effects left: {}", if names.is_empty() { "none".to_owned() } else { names.join(", ") }))
+    }
+}
+
+fn skip_command(review: u32, by: &str, note: &str) -> Result<Command, ClientError> {
+    Ok(Directive::Skip { review, by: by.to_owned(), note: note.to_owned() }.to_command()?)
+}
+
+/// Returns the name of a proposed decision in the audit log.
+fn proposal_name(review: u32, proposal: &Proposal) -> &'static str {
+    if is_skip(proposal) { SKIP } else { decision_name(review, proposal.action) }
+}
+
+/// Like [`proposal_name`], but without the special names of the decisions in non-blocking reviews.
+fn stored_name(proposal: &Proposal) -> &'static str {
+    if is_skip(proposal) { SKIP } else { proposal.action.name() }
+}
+
+fn note_overridden_proposal(execution: &mut Execution<'_>, row: &ListedReview) {
+    if let Some(proposal) = &row.proposal {
+        // Keep the words "what … proposed": `AuditRecord::gave_up_proposal_of` searches for them.
+        execution.record.detail += &format!("; what {} proposed ({}) is given up", proposal.by, stored_name(proposal));
     }
 }
 

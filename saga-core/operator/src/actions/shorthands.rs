@@ -84,6 +84,11 @@ impl Operator {
         self.answer_to(A::Decide { run, review, decision, seen }, why).await
     }
 
+    /// Performs [`OperatorAction::Skip`].
+    pub async fn skip(&self, run: RunId, review: u32, why: &str, seen: Option<u64>) -> Result<Answer, ClientError> {
+        self.answer_to(A::Skip { run, review, seen }, why).await
+    }
+
     /// Performs [`OperatorAction::Answer`].
     pub async fn answer(&self, run: RunId, review: u32, value: &str, why: &str) -> Result<Answer, ClientError> {
         self.answer_to(A::Answer { run, review, value: value.to_owned() }, why).await

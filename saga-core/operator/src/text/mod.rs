@@ -27,8 +27,9 @@ pub use saga_model::escape::{escape_controls, escape_json};
 pub use schedules::{DELETE_SCHEDULE, missed, overlap};
 pub use time::{age, duration, period_end, period_start, period_until};
 pub use wording::{
-    DecisionText, NOT_STOPPED_YET, PlanLine, TAKE_OVER, audit_action, cancel_caveat, decision, decision_name,
-    message_state, plan_lines, review_name, stall_or_error, stall_reason, step_contract, undo, undo_for_rewind,
+    DecisionText, NOT_STOPPED_YET, PlanLine, SKIP_STEP, TAKE_OVER, audit_action, cancel_caveat, decision,
+    decision_name, message_state, plan_lines, review_name, stall_or_error, stall_reason, step_contract, undo,
+    undo_for_rewind,
 };
 
 use saga_store::audit::AuditEntry;

@@ -22,6 +22,12 @@ pub struct DecisionText {
     pub description: &'static str,
 }
 
+/// The wording of a skip.
+pub const SKIP_STEP: DecisionText = DecisionText {
+    label: "Skip the step",
+    description: "The step is never applied, and the run continues without it. If its work is still due, do that by hand.",
+};
+
 /// Describes a decision about a review of this run.
 pub fn decision(review: &ReviewView, action: Action, run: &Status) -> DecisionText {
     let is_cancelled = run.cancel_requested && !run.state.is_terminal();

@@ -7,7 +7,7 @@ use crate::rules::family::Member;
 use crate::{Answer, CarriedOut, Operator, Right, is_sensitive};
 use saga_engine::authoring::FailureReport;
 use saga_engine::{ClientError, client::step_view::MASK, storage::codec};
-use saga_model::decide::{Command, Plan, Planned};
+use saga_model::decide::{Command, Item, Plan, Planned};
 use saga_model::definition::StoredDefinition;
 use saga_model::journal::{Action, Amount, Decision, Entry, Reason, ReviewKind, Settlement, Violation};
 use saga_model::recovery::Concern;
@@ -128,10 +128,18 @@ pub struct Offer {
     pub refused: Option<String>,
 }
 
-/// Returns the proposal of a review, unless the review is non-blocking and settled.
+/// Returns whether a proposal is a skip, which is the only directive that is proposed for a review.
+pub(crate) fn is_skip(proposal: &Proposal) -> bool {
+    serde_json::from_slice::<Command>(&proposal.body).is_ok_and(|command| Item { number: 0, command }.is_directive())
+}
+
+/// Returns the proposal of a review, unless that is settled. The store removes a proposal only with a posted decision,
+/// which neither a skip nor the end of a non-blocking review has.
 pub(crate) fn open_proposal(row: &ListedReview) -> Option<&Proposal> {
     let ReviewRow { review, settled, .. } = &row.review;
-    if settled.is_some() && ReviewKind::of(*review).is_non_blocking() { None } else { row.proposal.as_ref() }
+    let proposal = row.proposal.as_ref()?;
+    let outlives_review = ReviewKind::of(*review).is_non_blocking() || is_skip(proposal);
+    if settled.is_some() && outlives_review { None } else { Some(proposal) }
 }
 
 /// Returns whether an approver is shown the value that a proposal gives for this step or signal.

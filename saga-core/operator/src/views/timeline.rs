@@ -136,6 +136,7 @@ struct Settled {
 enum Outcome {
     Applied,
     NotApplied,
+    Skipped,
     Undone,
 }
 
@@ -144,6 +145,7 @@ impl Outcome {
         match self {
             Outcome::Applied => "applied",
             Outcome::NotApplied => "not applied",
+            Outcome::Skipped => "skipped",
             Outcome::Undone => "undone",
         }
     }
@@ -151,7 +153,7 @@ impl Outcome {
     fn activity(self) -> Activity {
         match self {
             Outcome::Applied => Activity::Attempt,
-            Outcome::NotApplied => Activity::Failure,
+            Outcome::NotApplied | Outcome::Skipped => Activity::Failure,
             Outcome::Undone => Activity::Undo,
         }
     }
@@ -305,6 +307,7 @@ impl Rows {
                 }
                 self.settle(call, at, Outcome::NotApplied);
             }
+            Entry::StepSkipped(call) => self.settle(call, at, Outcome::Skipped),
             Entry::Undone { call, .. } => self.settle(call, at, Outcome::Undone),
             Entry::ChildRecalled { call } => {
                 self.close(Subject::Step(call), at, "recalled");

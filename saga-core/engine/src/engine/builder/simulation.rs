@@ -30,6 +30,8 @@ pub struct Declarations {
     pub exclusive: Option<Exclusive>,
     /// The items of `keeps(..)`.
     pub keeps: &'static [Keep],
+    /// The steps whose output the saga never uses.
+    pub unused_outputs: Vec<&'static str>,
     /// The business keys, by step name.
     pub once: BTreeMap<&'static str, Once>,
     /// The limits, by step name.
@@ -55,6 +57,7 @@ impl Declarations {
             exclusive: if saga.inherits_exclusive { None } else { saga.exclusive },
             part_versions: saga.since.part_versions(),
             keeps: saga.keeps,
+            unused_outputs: saga.unused_outputs.clone(),
             once: steps().filter_map(|(step, extras)| Some((*step, extras.once?))).collect(),
             limits: steps().filter_map(|(step, extras)| Some((*step, extras.limit?))).collect(),
             limit_keys: steps().filter_map(|(step, extras)| Some((*step, extras.limit_key?))).collect(),

@@ -44,6 +44,9 @@ pub fn check_open_call(run: &Run, request: &Request, known: &CallState) -> Resul
 /// Returns the recorded result of `known`, if that is the call which the body requests.
 fn answer(run: &Run, request: &Request, known: &CallState) -> Result<Answer, Mismatch> {
     match known {
+        CallState::Step(step) if run.is_skipped(request.call) => {
+            answer_of_step(run, &request.kind, step).map(|_| Answer::Nothing)
+        }
         CallState::Step(step) => answer_of_step(run, &request.kind, step),
         CallState::Wait(wait) => answer_of_wait(&request.kind, wait),
         CallState::Value(value) => answer_of_value(&request.kind, value),

@@ -96,6 +96,7 @@ impl Role<'_> {
             | Entry::OwnCodeUsed { .. }
             | Entry::StepDone { .. }
             | Entry::StepFailed { .. }
+            | Entry::StepSkipped(_)
             | Entry::Undone { .. }
             | Entry::Kept { .. }
             | Entry::ChildReported { .. } => Role::Records,

@@ -91,6 +91,14 @@ fn unread_in_input(at: &Situation<'_>) -> Option<Unreadable> {
 
 fn unread_in_answer(at: &Situation<'_>, call: CallNumber, answer: &Answer) -> Option<Unreadable> {
     let BodyState::Pending(requests) = at.body else { return None };
+    // An operator skips a step, and a deploy then starts to use that step's output.
+    if at.run.is_skipped(call)
+        && let Some(step) = at.run.step(call)
+        && !at.types.unused_outputs.contains(&step.step.as_str())
+    {
+        let problem = format!("this code uses the output of `{}`, but an operator has skipped call {call}", step.step);
+        return Some(Unreadable::recorded(problem));
+    }
     let this_worker_wrote_it = !at.types.is_inherited(call) && at.run.step(call).is_some_and(is_own_result);
     if this_worker_wrote_it {
         return None;

@@ -22,6 +22,7 @@ pub(crate) mod requested_review;
 pub(crate) mod retry_now;
 pub(crate) mod review_decisions;
 pub mod rewind;
+pub mod skip;
 
 use crate::decide::attempts::breakers;
 use crate::decide::inbox::rewind::UndoRules;
@@ -101,6 +102,7 @@ fn take_directive(at: &Situation<'_>, item: u64, directive: Directive) -> Option
         Directive::Rewind { to, calls, by, why } => vec![take_rewind(at, item, to, calls, by, why)],
         Directive::RetryNow { by, backoffs } => retry_now::entries(at, item, &by, &backoffs),
         Directive::OpenReview { by, calls } => vec![requested_review::dismiss_if_late(at, item, &by, &calls)?],
+        Directive::Skip { review, by, note } => skip::take(at, item, review, by, note),
         Directive::Report(report) => effect_reports::take(at, item, report)?,
         Directive::PassBreaker { breaker, passes, issued } => {
             vec![breakers::take_passes(at, item, &breaker, passes, issued)]

@@ -46,7 +46,7 @@ pub(crate) fn take(
 }
 
 /// Returns the review that the decision is about, or the reason to refuse the decision.
-fn check<'a>(
+pub(super) fn check<'a>(
     at: &Situation<'a>,
     request: u64,
     number: u32,

@@ -1,4 +1,4 @@
-//! Directives: inbox items that pause, resume, rewind, retry, stop or wake a run, or that report an effect to it.
+//! Directives: inbox items that pause, resume, rewind, retry, stop or wake a run, skip a step, or report an effect.
 //!
 //! A directive is stored as a signal with a reserved name. A worker dismisses one that it cannot decode. This file has
 //! only the types: `inbox` says what each directive does.
@@ -78,6 +78,15 @@ pub enum Directive {
         by: String,
         /// The calls that the run was retrying at the time of the request.
         calls: Vec<CallNumber>,
+    },
+    /// Decides a review by skipping its step. An older worker dismisses this, and the review stays open.
+    Skip {
+        /// The number of the review.
+        review: u32,
+        /// The operator who decides.
+        by: String,
+        /// The operator's reason.
+        note: String,
     },
     /// Delivers a remote service's report about an effect.
     Report(EffectReport),

@@ -38,6 +38,8 @@ pub struct StepReader {
 pub struct StepTypes<'a> {
     /// One reader for each step.
     pub readers: &'a [StepReader],
+    /// The steps whose output the saga never uses.
+    pub unused_outputs: &'a [&'static str],
     /// Reads the run's input. `None` if this worker has started the run.
     pub saga_inputs: Option<&'a CallReaders>,
     /// A signal in the inbox that the saga cannot deserialize, and for which no other worker has been tried yet.

@@ -22,6 +22,7 @@ impl Entry {
             Entry::Looked { .. } => "looked",
             Entry::StepDone { .. } => "step_done",
             Entry::StepFailed { .. } => "step_failed",
+            Entry::StepSkipped(_) => "step_skipped",
             Entry::Undone { .. } => "undone",
             Entry::Kept { .. } => "kept",
             Entry::ChildRecalled { .. } => "child_recalled",
@@ -100,6 +101,7 @@ impl Entry {
             | Entry::BackoffEnded { call, .. }
             | Entry::StepDone { call, .. }
             | Entry::StepFailed { call, .. }
+            | Entry::StepSkipped(call)
             | Entry::Undone { call, .. }
             | Entry::Kept { call }
             | Entry::KeyRenewed { call }
@@ -180,6 +182,7 @@ impl Entry {
             | Entry::Looked { .. }
             | Entry::StepDone { .. }
             | Entry::StepFailed { .. }
+            | Entry::StepSkipped(_)
             | Entry::Undone { .. }
             | Entry::Kept { .. }
             | Entry::TurnBegan { .. }

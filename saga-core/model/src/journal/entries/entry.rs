@@ -168,6 +168,8 @@ pub enum Entry {
         /// The error that the body receives.
         error: StepErrorRecord,
     },
+    /// An operator has skipped the step that has just failed, so the body gets no error. Since journal format 17.
+    StepSkipped(CallNumber),
     /// A confirmed or possible effect was undone.
     Undone {
         /// The call number of the step.

@@ -32,6 +32,7 @@ impl Entry {
             Entry::ContextSet(pairs) => Some(pairs),
             Entry::CheckpointSaved(saved) => Some(&mut saved.value),
             Entry::StepFailed { error: StepErrorRecord::Unanswered(_), .. }
+            | Entry::StepSkipped(_)
             | Entry::UnwindStarted {
                 cause: Cause::Cancelled { .. } | Cause::DeadlineExceeded | Cause::Decided { .. },
             }

@@ -113,6 +113,7 @@ impl Run {
             Entry::Valued { call, ref amount } => self.set_amount(call, amount)?,
             Entry::StepDone { call, ref output, by } => self.complete_step(call, output.clone(), by)?,
             Entry::StepFailed { call, ref error } => self.fail_step(call, error)?,
+            Entry::StepSkipped(call) => self.skip_step(call)?,
             Entry::EffectReported { call, item, applied, .. } => self.take_effect_report(call, item, applied)?,
             Entry::FailureIdentified { call, at, ref evidence } => self.identify_failure(call, at, evidence),
             Entry::KeyRenewed { call } => self.renew_key(call)?,

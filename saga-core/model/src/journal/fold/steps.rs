@@ -127,6 +127,15 @@ impl Run {
         Ok(())
     }
 
+    pub(super) fn skip_step(&mut self, call: CallNumber) -> Result<(), Rejection> {
+        let has_just_settled = self.step(call).is_some_and(|step| step.settled == Some(self.length));
+        if !has_just_settled || !self.is_void(call) {
+            return Err("a step can be skipped only right after it has failed without an effect");
+        }
+        self.update_record(call, |record| record.is_skipped = true);
+        Ok(())
+    }
+
     /// Consumes a remote service's report about a step.
     ///
     /// A charge times out, and a webhook then reports that it has failed. That ends the doubt, unless a review is open

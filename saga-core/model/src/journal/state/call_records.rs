@@ -30,6 +30,8 @@ pub(crate) struct CallRecord {
     pub(crate) conversions: Option<Box<ByPhase<ConvertedValues>>>,
     /// The last checkpoint of the step's ended attempts.
     pub(crate) checkpoint: Option<Box<Payload>>,
+    /// Whether an operator has skipped the step after its refusal.
+    pub(crate) is_skipped: bool,
 
     // Unknown outcomes.
     /// The requests that were never answered, and may still arrive.
@@ -77,6 +79,11 @@ pub(crate) struct CallRecords {
 static EMPTY: LazyLock<CallRecord> = LazyLock::new(CallRecord::default);
 
 impl Run {
+    /// Returns whether an operator has skipped this step. It has then failed, but the body has continued after it.
+    pub fn is_skipped(&self, call: CallNumber) -> bool {
+        self.record(call).is_skipped
+    }
+
     /// Returns the record of a call, or an empty one.
     pub(in crate::journal) fn record(&self, call: CallNumber) -> &CallRecord {
         match self.optional().calls.get(call) {

@@ -62,7 +62,8 @@ pub(super) fn calls<'a>(run: &'a Run, entries: &[StoredEntry]) -> Vec<Call<'a>> 
         Call {
             number,
             operation,
-            exit,
+            // A skipped step has failed, but the body has continued as after a success.
+            exit: if run.is_skipped(number) { Exit::Done } else { exit },
             started: first_entries.get(&Some(number)).copied().unwrap_or(u64::MAX),
             settled: state.settled().filter(|settled| *settled < unwound),
             has_lost: run.has_lost(number) || operation == Operation::NeverBegan,
