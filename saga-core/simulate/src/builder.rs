@@ -317,7 +317,8 @@ impl<S: SagaType, P> Explore<S, P> {
     ///
     /// One secondary fault, such as `in-progress` or `stored-error`, can outlast every retry of a correct saga. If a review
     /// is open after one, a failed check is listed in [`Summary::excused`], and fails only a [replay](Explore::replay).
-    /// The same holds in the schedules with the free refusal or cancel of [`faults(1)`](Explore::faults).
+    /// The same holds in the schedules with the free refusal or cancel of [`faults(1)`](Explore::faults), and in those
+    /// in which an operator skips a step.
     pub fn check(mut self, name: &str, check: impl Fn(&End) -> bool + Send + Sync + 'static) -> Self {
         self.setup.checks.push((name.to_owned(), Box::new(check)));
         self

@@ -572,7 +572,9 @@ impl<'a> Driver<'a> {
         // top of the allowed number. If such a schedule ends in a review, list the failed checks as excused instead of
         // failing.
         let exceeds_faults = context.chooser.has_free_fault || context.chooser.has_taken(Choice::is_secondary);
-        if !reviews.is_empty() && exceeds_faults {
+        // A check may also assume that a completed run has the effect of each `retriable` step, which a skip breaks.
+        let has_skipped_step = runs.iter().any(|run| run.steps().any(|(call, _)| run.is_skipped(call)));
+        if (!reviews.is_empty() && exceeds_faults) || has_skipped_step {
             let failed = setup.checks.iter().filter(|(_, check)| catch_panic(|| check(&end)) != Some(true));
             let excused = failed.map(|(name, _)| name.clone()).collect();
             return Ok(ScheduleEnd::Idle(Box::new(end), excused));

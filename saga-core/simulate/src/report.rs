@@ -33,7 +33,7 @@ pub struct Summary {
     /// [`Explore::everything`](super::Explore::everything) covers most of them.
     pub skipped: Vec<&'static str>,
     /// The [checks](super::Explore::check) that failed only while a review was open after a secondary or a free fault,
-    /// each with a schedule to replay. Assert that it is empty if your checks must hold even then.
+    /// or after an operator's skip, each with a schedule to replay. Assert that it is empty if they must hold even then.
     pub excused: BTreeMap<String, String>,
     /// The number of executed schedules with each kind of event, by the event's name.
     pub events: BTreeMap<&'static str, usize>,

@@ -6,3 +6,4 @@ pub mod answers;
 pub mod missing_effects;
 pub mod notifications;
 pub mod quarantine;
+pub mod skips;

@@ -72,6 +72,7 @@ pub(crate) enum Kind {
     UnawareWorker,
     ReadRecovery,
     Sweep,
+    Skip,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -132,6 +133,7 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::UnawareWorker, "unaware-worker", 0, FREE),
     (Kind::ReadRecovery, "read-recovery", 0, FREE),
     (Kind::Sweep, "sweep", 0, COUNTED),
+    (Kind::Skip, "skip", 1, FREE),
 ];
 
 /// The entry of one kind in [`KINDS`].

@@ -156,7 +156,7 @@ impl Choice {
             | Choice::KeyForgotten
             | Choice::DieAfterCheckpoint
             | Choice::Stall => true,
-            Choice::Event(event) => event.kind == Kind::ReportUndoFailed,
+            Choice::Event(event) => matches!(event.kind, Kind::ReportUndoFailed | Kind::Skip),
             _ => false,
         }
     }

@@ -187,6 +187,7 @@ async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), Cl
         | Kind::Abandon
         | Kind::Keep
         | Kind::ReleaseClaim => reviews::decide(context, runs, run, event.kind).await,
+        Kind::Skip => reviews::skip(context, run).await,
         Kind::Correct => reviews::correct(context, runs, run, event.call()).await,
         Kind::Answer | Kind::AnswerLate => messages::answer(context, run, event).await,
         Kind::Resend => messages::resend(context, run).await,

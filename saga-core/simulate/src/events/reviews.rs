@@ -11,6 +11,7 @@ use crate::invariants::{approvals, violations};
 use crate::record::Topic;
 use crate::runs::{RunSnapshot, Runs};
 use saga_engine::ClientError;
+use saga_model::decide::skip;
 use saga_model::exchange::Code;
 use saga_model::journal::{Action, Decision, QUARANTINE_REVIEW, Reason};
 use saga_model::payload::Payload;
@@ -49,6 +50,9 @@ pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> O
         events.extend(kinds.into_iter().filter(is_possible).map(|kind| run.event(kind)));
         if let Some(call) = review.call.filter(|call| run.key_target(*call).is_some()) {
             events.extend(reports::truthful(context, run, call, Kind::SettleApplied, Kind::SettleFailed));
+        }
+        if may_skip(context, run) {
+            events.push(run.event(Kind::Skip));
         }
     }
     let mut options: Vec<Choice> = [Choice::Nothing].into_iter().chain(events.into_iter().map(Choice::Event)).collect();
@@ -125,6 +129,22 @@ pub(super) async fn decide(context: &Context, runs: &Runs, run: &RunSnapshot, ki
         approvals::check_single_actor(context, runs, run, &|_| true, "abandoned");
     }
     approve(context, review, answer).await
+}
+
+/// Returns whether the step under the run's open review can be skipped.
+fn may_skip(context: &Context, run: &RunSnapshot) -> bool {
+    let (Some(review), Some(declared)) = (run.open_review(), context.declarations(run)) else { return false };
+    let is_skippable =
+        |step: &str| skip::is_skippable(declared.definition, declared.keeps, &declared.unused_outputs, step);
+    skip::check(run, review, is_skippable).is_ok()
+}
+
+pub(super) async fn skip(context: &Context, run: &RunSnapshot) -> Result<(), ClientError> {
+    let Some(review) = run.open_review().map(|review| review.number) else { return Ok(()) };
+    if let Answer::Proposed { at } = context.person().skip(run.id, review, "simulated", None).await? {
+        context.second_person().approve(run.id, review, at, "simulated", None).await?;
+    }
+    Ok(())
 }
 
 pub(super) async fn approve(context: &Context, review: &ReviewRow, answer: Answer) -> Result<(), ClientError> {
