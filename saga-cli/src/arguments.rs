@@ -426,6 +426,8 @@ pub(crate) enum Resolution {
     Applied,
     /// The effect does not exist: give the evidence in `--reason`
     NotApplied,
+    /// Continue without a `retriable` step that was refused: say why in `--reason`
+    Skip,
     /// The effect was undone manually: give the evidence in `--reason`
     Undone,
     /// The discrepancy was corrected: give the evidence in `--reason`

@@ -2,8 +2,9 @@
 
 use super::runs::{Money, Payload};
 use super::scalars::{Cursor, Id, ReviewReason, Time};
-use saga_core::journal::Amount;
-use saga_core::operator::{Answer, ReviewView};
+use saga_core::journal::{Action, Amount};
+use saga_core::operator::{Answer, ReviewView, SkipState};
+use saga_operator::SKIP;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -71,23 +72,25 @@ struct Offer {
 }
 
 impl Review {
-    pub(crate) fn of(view: ReviewView, amount: Option<&Amount>) -> Review {
+    pub(crate) fn of(view: ReviewView, amount: Option<&Amount>, skip: SkipState) -> Review {
         let decided = match view.decided {
             Some(Answer::Already { by, at, what }) => Some(Decided { decision: what, by, at: Time(at) }),
             _ => None,
         };
         let proposal = view.proposed.map(|proposed| Proposal {
-            decision: proposed.action.name(),
+            decision: if skip.is_proposed { SKIP } else { proposed.action.name() },
             by: proposed.by,
             at: Time(proposed.at),
             reason: proposed.why,
             output: proposed.output.map(Payload::of),
         });
-        let offer = |offer: saga_core::operator::Offer| Offer {
-            decision: offer.action.name(),
-            two_people: offer.two_people,
-            refused: offer.refused,
-        };
+        let mut offers = Vec::new();
+        for saga_core::operator::Offer { action, two_people, refused, .. } in view.offers {
+            offers.push(Offer { decision: action.name(), two_people, refused: refused.clone() });
+            if skip.is_offered && action == Action::MarkNotApplied {
+                offers.push(Offer { decision: SKIP, two_people, refused });
+            }
+        }
         Review {
             run: view.run.into(),
             review: view.review,
@@ -103,10 +106,10 @@ impl Review {
             owner: view.owner,
             assignee: view.assignee,
             opened: Time(view.opened),
-            settled: view.offers.is_empty(),
+            settled: offers.is_empty(),
             decided,
             proposal,
-            offers: view.offers.into_iter().map(offer).collect(),
+            offers,
         }
     }
 }

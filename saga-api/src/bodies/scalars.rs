@@ -142,7 +142,7 @@ scalar!(
 );
 
 scalar!(
-    PlainDecision(Decision), { "type": "string", "enum": PLAIN_DECISIONS.map(|decision| decision.action().name()) }
+    PlainDecision(Decision), { "type": "string", "enum": plain_decision_names() }
 );
 
 /// The decisions that need no value.
@@ -154,6 +154,13 @@ const PLAIN_DECISIONS: [Decision; 6] = [
     Decision::MarkUndone,
     Decision::Abandon,
 ];
+
+/// Returns the names of those decisions and of a skip, which has the same route.
+fn plain_decision_names() -> Vec<&'static str> {
+    let mut names = Vec::from(PLAIN_DECISIONS.map(|decision| decision.action().name()));
+    names.push(saga_operator::SKIP);
+    names
+}
 
 impl PlainDecision {
     pub(crate) fn named(name: &str) -> Option<PlainDecision> {

@@ -14,7 +14,7 @@ use saga_core::operator::{CarriedOut, Consequences, OperatorAction, PlannedEffec
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Page, Refused, ReviewFilter, ReviewQuery};
 use saga_core::{Payload, RunId, Timestamp};
-use saga_operator::text;
+use saga_operator::{SKIP, text};
 use std::time::Duration;
 
 pub(super) async fn list(call: Call, parameters: ReviewParameters) -> Result<ReviewList, Problem> {
@@ -35,11 +35,13 @@ pub(super) async fn list(call: Call, parameters: ReviewParameters) -> Result<Rev
     views.truncate(limit as usize);
     let next = if has_more { views.last().map(|last| Cursor((last.opened, last.run, last.review))) } else { None };
     let amounts = call.operator.amounts_in_review(&views).await?;
-    let review = |view: ReviewView| {
+    let mut reviews = Vec::new();
+    for view in views {
         let amount = amounts.get(&(view.run, view.review));
-        Review::of(view, amount)
-    };
-    Ok(ReviewList { reviews: views.into_iter().map(review).collect(), next })
+        let skip = call.operator.skip_state(&view).await?;
+        reviews.push(Review::of(view, amount, skip));
+    }
+    Ok(ReviewList { reviews, next })
 }
 
 pub(super) async fn show(call: Call, _: NoParameters) -> Result<ReviewDetails, Problem> {
@@ -49,7 +51,7 @@ pub(super) async fn show(call: Call, _: NoParameters) -> Result<ReviewDetails, P
     let amount = call.operator.amounts_in_review(std::slice::from_ref(view)).await?.into_values().next();
     let failed = call.operator.describe_failed_decision(&page, number).await?;
     Ok(ReviewDetails {
-        review: Review::of(view.clone(), amount.as_ref()),
+        review: Review::of(view.clone(), amount.as_ref(), call.operator.skip_state(view).await?),
         failed_decision: failed.map(|entry| entry.words),
         warning: call.operator.review_warning(view).await?,
         claim_holder: call.operator.claim_holder(view).await?.map(Into::into),
@@ -80,6 +82,11 @@ pub(super) async fn answer(call: Call, body: Answer) -> Result<ActionResult, Pro
 }
 
 pub(super) async fn decide(call: Call, body: Decide) -> Result<ActionResult, Problem> {
+    if call.text("decision") == SKIP {
+        let view = find(&call).await?;
+        let action = OperatorAction::Skip { run: view.run, review: view.review, seen: None };
+        return settle(&call, &view, action, None, body.common(), wait_or_default(body.wait.as_ref())).await;
+    }
     let unknown = || Problem::new(Kind::NOT_FOUND, "there is no such decision: see the review's `offers`");
     let PlainDecision(decision) = PlainDecision::named(call.text("decision")).ok_or_else(unknown)?;
     make_decision(&call, decision, body.common(), wait_or_default(body.wait.as_ref())).await
@@ -110,7 +117,9 @@ pub(super) async fn approve(call: Call, body: Approve) -> Result<ActionResult, P
         seen: None,
         output,
     };
-    let proposed = view.proposed.as_ref().map(|proposed| proposed.action);
+    // A skip undoes nothing, unlike the mark that stands for it in a proposal.
+    let skips = call.operator.proposes_skip(&view).await?;
+    let proposed = if skips { None } else { view.proposed.as_ref().map(|proposed| proposed.action) };
     settle(&call, &view, action, proposed, body.common(), wait_or_default(body.wait.as_ref()))
         .await
         .map_err(Problem::about_output)

@@ -3,10 +3,13 @@
 use crate::escape::key;
 use crate::exit::Exit;
 use crate::screen::Screen;
+use saga_core::RunId;
 use saga_core::operator::{Operator, ReviewView, RewindPreview};
 use saga_core::store::{ReviewQuery, RunRow};
+use saga_operator::SKIP;
 use saga_operator::text::decision_name;
 use serde::Serialize;
+use std::collections::HashMap;
 
 #[derive(Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
@@ -22,8 +25,28 @@ enum Proposal {
     },
 }
 
+/// The names of the proposed decisions in a list, by run and review.
+pub(super) struct ProposalNames(HashMap<(RunId, u32), &'static str>);
+
+impl ProposalNames {
+    pub(super) fn of(&self, review: &ReviewView) -> &'static str {
+        self.0.get(&(review.run, review.review)).copied().unwrap_or_default()
+    }
+}
+
+pub(super) async fn proposal_names(operator: &Operator, reviews: &[ReviewView]) -> Result<ProposalNames, Exit> {
+    let mut names = HashMap::new();
+    for review in reviews {
+        let Some(proposed) = &review.proposed else { continue };
+        let name = if operator.proposes_skip(review).await? { SKIP } else { decision_name(review, proposed.action) };
+        names.insert((review.run, review.review), name);
+    }
+    Ok(ProposalNames(names))
+}
+
 pub(super) async fn list(operator: &Operator, filter: ReviewQuery, limit: u32, screen: Screen) -> Result<(), Exit> {
     let reviews = operator.query_reviews_awaiting_approval(filter.clone(), limit.saturating_add(1)).await?;
+    let proposals = proposal_names(operator, &reviews).await?;
     let mut rows: Vec<Proposal> = reviews.into_iter().map(|review| Proposal::Review(Box::new(review))).collect();
     let rewinds = operator.rewinds_awaiting_approval(&filter.filter).await?;
     for (run, preview) in rewinds.into_iter().filter(|(run, _)| filter.access.allows_tenant(&run.tenant)) {
@@ -42,9 +65,7 @@ pub(super) async fn list(operator: &Operator, filter: ReviewQuery, limit: u32, s
         let (key, summary, proposed, command) = match row {
             Proposal::Review(review) => {
                 let proposed = review.proposed.as_ref();
-                let summary = proposed
-                    .map(|proposed| decision_name(review, proposed.action).replace('_', " "))
-                    .unwrap_or_default();
+                let summary = proposals.of(review).replace('_', " ");
                 (
                     key(&review.tenant, &runs.of(&review.tenant, &review.key)),
                     format!("{}: {summary}", review.step.as_deref().unwrap_or("the run")),

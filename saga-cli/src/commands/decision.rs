@@ -12,6 +12,7 @@ use saga_core::operator::{
     is_sensitive,
 };
 use saga_core::{RunId, Status};
+use saga_operator::SKIP;
 use saga_operator::text::{self, PlanLine, stall_or_error};
 use serde::Serialize;
 use std::time::Duration;
@@ -179,6 +180,25 @@ pub(super) async fn decide(
     }
 }
 
+pub(super) async fn skip(operator: &Operator, view: &ReviewView, reason: &str, screen: Screen) -> Result<(), Exit> {
+    let ReviewView { run, review, length, .. } = *view;
+    let run_name = operator.run_name(run).await?;
+    let step = view.step.as_ref().map_or_else(|| "its step".to_owned(), |step| format!("`{step}`"));
+    let intent = format!("decide {} of run {run} ({run_name}): skip {step}", text::review_name(review));
+    let action = OperatorAction::Skip { run, review, seen: Some(length) };
+    let request = Request::new(operator, action, reason, intent).await?;
+    warn_of_early_mark(operator, view, Action::MarkNotApplied).await?;
+    let two_people = request.plan.details.proposes;
+    let mut notes = vec![text::SKIP_STEP.description];
+    if two_people {
+        notes.push("A second person must approve.");
+    }
+    notes.extend(cancelled(&status_of(operator, run).await?));
+    let request = request.confirmed(Confirm::Typed(run_name), notes.join("\n"));
+    let outcome = request.submit(screen, DryRunDetails { two_people, preview: None }).await?;
+    print_outcome(operator, view, outcome, screen).await
+}
+
 /// Waits for a worker to carry out an accepted decision, and prints the result.
 pub(super) async fn print_outcome(
     operator: &Operator,
@@ -194,7 +214,8 @@ pub(super) async fn print_outcome(
     let carried_out = operator.wait_until_carried_out(view.run, view.review, view.length, WORKER_TIMEOUT).await?;
     let message = match &carried_out {
         CarriedOut::Yes { action } => {
-            let name = text::decision_name(view, *action).replace('_', " ");
+            let name = if operator.was_skipped(view).await? { SKIP } else { text::decision_name(view, *action) };
+            let name = name.replace('_', " ");
             // A discrepancy review does not change the state of its run.
             if view.reason == Reason::Discrepancy {
                 format!("carried out: {name}")

@@ -1,6 +1,9 @@
 //! `saga review`: lists, shows and resolves reviews.
 
-use super::decision::{cancelled, consequences, decide, print_outcome, status_of, warn_of_early_mark};
+use super::approvals::{ProposalNames, proposal_names};
+use super::decision::{
+    cancelled, consequences, decide, print_outcome, skip as skip_step, status_of, warn_of_early_mark,
+};
 use super::request::{Confirm, Request};
 use super::{Intent, print_next_page_hint};
 use crate::arguments::{Arguments, Resolution, ReviewCommand};
@@ -9,12 +12,12 @@ use crate::escape::{key, one_line, quoted};
 use crate::exit::Exit;
 use crate::screen::{Format, Screen, print_table};
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{Expected, Operator, OperatorAction, Proposed, ReviewView};
+use saga_core::operator::{Expected, Operator, OperatorAction, Proposed, ReviewView, SkipState};
 use saga_core::store::audit::Recorded;
 use saga_core::store::{Page, ReviewFilter, ReviewQuery};
 use saga_core::{Amount, Payload, Status, Timestamp};
-use saga_operator::RunNames;
-use saga_operator::text::{age, decision, decision_name, review_name, status_first};
+use saga_operator::text::{SKIP_STEP, age, decision, decision_name, review_name, status_first};
+use saga_operator::{RunNames, SKIP};
 use serde::Serialize;
 
 /// The columns that earlier releases printed as CSV, in their order.
@@ -89,7 +92,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             } else {
                 let names = ["RUN", "#", "KEY", "STEP", "REASON", "AGE", "OWNER", "ASSIGNED TO", "MESSAGE"];
                 let runs = operator.run_names(rows.iter().map(|row| row.key.as_str()).collect()).await?;
-                screen.list(&rows, &names, "no reviews match", |row| table_cells(row, &runs, now))?;
+                let proposed = proposal_names(&operator, &rows).await?;
+                screen.list(&rows, &names, "no reviews match", |row| table_cells(row, &runs, &proposed, now))?;
             }
             print_next_page_hint(rows.len(), *limit, rows.last().map(|last| format!("{}:{}", last.run, last.review)));
             Ok(())
@@ -104,7 +108,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let cancelled = if view.offers.is_empty() { None } else { cancelled(&status) };
             let amount = operator.amounts_in_review(std::slice::from_ref(&view)).await?.into_values().next();
             let warning = operator.review_warning(&view).await?;
-            let page = ReviewPage { view: &view, amount, cancelled, warning, result, form, notes };
+            let skip = operator.skip_state(&view).await?;
+            let page = ReviewPage { view: &view, amount, cancelled, warning, skip, result, form, notes };
             let name = key(&view.tenant, &operator.run_name(view.run).await?);
             screen.one(&page, || page.text(&status, &name, *payloads, now))
         }
@@ -134,6 +139,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
         ReviewCommand::Resolve { selector, decision, result, reason } => {
             let result = result.as_deref().map(crate::files::inline_or_file).transpose()?;
             let corrects = *decision == Resolution::Corrected;
+            let skips = *decision == Resolution::Skip;
             let decision = decision_of(*decision, result.as_deref())?;
             let is_discrepancy = |view: &ReviewView| view.reason == Reason::Discrepancy;
             let view = if corrects {
@@ -141,6 +147,9 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             } else {
                 find_review_offering(&operator, selector, decision.action()).await?
             };
+            if skips {
+                return skip_step(&operator, &view, &reason.text, screen).await;
+            }
             if corrects && !is_discrepancy(&view) {
                 return Err(Exit::Refused(
                     "`corrected` applies only to a discrepancy: see `saga review show`".to_owned(),
@@ -162,7 +171,9 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             };
             let with = if view.reason == Reason::AnswerWanted { "with" } else { "with the result" };
             let output = proposed.output.as_ref().map_or_else(String::new, |output| format!(" {with} {output}"));
-            let action = decision_name(&view, proposed.action).replace('_', " ");
+            let skips = operator.proposes_skip(&view).await?;
+            let action = if skips { SKIP } else { decision_name(&view, proposed.action) };
+            let action = action.replace('_', " ");
             let proposal_reason = quoted(&proposed.why);
             let ReviewView { run, review, length, .. } = view;
             let by = &proposed.by;
@@ -182,7 +193,11 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let request = Request::new(&operator, approve, &reason.text, intent).await?;
             // Show the approver everything that the proposer saw.
             warn_of_early_mark(&operator, &view, proposed.action).await?;
-            let (_, mut effects) = consequences(&operator, &view, proposed.action).await?;
+            let mut effects = if skips {
+                SKIP_STEP.description.to_owned()
+            } else {
+                consequences(&operator, &view, proposed.action).await?.1
+            };
             if let Some(cancelled) = cancelled(&status_of(&operator, run).await?) {
                 effects = format!("{cancelled}\n{effects}");
             }
@@ -219,6 +234,9 @@ struct ReviewPage<'a> {
     /// A warning, if a request may still be in progress.
     #[serde(skip_serializing_if = "Option::is_none")]
     warning: Option<String>,
+    /// Set if the step can be skipped, or the proposal is to skip it.
+    #[serde(skip_serializing_if = "has_no_skip")]
+    skip: SkipState,
     /// The format that `--result` expects.
     #[serde(skip_serializing_if = "Option::is_none")]
     result: Option<Expected>,
@@ -229,9 +247,14 @@ struct ReviewPage<'a> {
     notes: Vec<Recorded>,
 }
 
+#[allow(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+fn has_no_skip(skip: &SkipState) -> bool {
+    *skip == SkipState::default()
+}
+
 impl ReviewPage<'_> {
     fn text(&self, status: &Status, name: &str, payloads: bool, now: Timestamp) -> String {
-        let mut text = describe_review(self.view, status, now);
+        let mut text = describe_review(self.view, self.skip, status, now);
         text.push_str(&format!("    {:<12}{name}\n", "run"));
         if let Some(amount) = &self.amount {
             text.push_str(&format!("    {:<12}{}\n", "amount", quoted(&amount.to_string())));
@@ -283,16 +306,18 @@ fn decision_of(resolution: Resolution, result: Option<&str>) -> Result<Decision,
         Resolution::Applied => {
             Decision::MarkApplied { output: Payload::from_bytes(result.unwrap_or("null").trim().as_bytes()) }
         }
-        Resolution::NotApplied => Decision::MarkNotApplied,
+        // A skip includes this mark, so it looks for a review that offers the mark.
+        Resolution::NotApplied | Resolution::Skip => Decision::MarkNotApplied,
         Resolution::Undone | Resolution::Corrected => Decision::MarkUndone,
         Resolution::Abandon => Decision::Abandon,
     })
 }
 
-fn table_cells(row: &ReviewView, runs: &RunNames, now: Timestamp) -> Vec<String> {
-    let proposal = row.proposed.as_ref().map_or_else(String::new, |proposed| {
-        format!("[{} proposes {}] ", proposed.by, decision_name(row, proposed.action))
-    });
+fn table_cells(row: &ReviewView, runs: &RunNames, proposals: &ProposalNames, now: Timestamp) -> Vec<String> {
+    let proposal = row
+        .proposed
+        .as_ref()
+        .map_or_else(String::new, |proposed| format!("[{} proposes {}] ", proposed.by, proposals.of(row)));
     vec![
         row.run.to_string(),
         row.review.to_string(),
@@ -306,7 +331,7 @@ fn table_cells(row: &ReviewView, runs: &RunNames, now: Timestamp) -> Vec<String>
     ]
 }
 
-pub(super) fn describe_review(view: &ReviewView, status: &Status, now: Timestamp) -> String {
+pub(super) fn describe_review(view: &ReviewView, skip: SkipState, status: &Status, now: Timestamp) -> String {
     let about = view.step.as_ref().map_or_else(|| "the run".to_owned(), |step| format!("`{step}`"));
     let mut text = format!(
         "{} of {about}: {}; owner {}, opened {} ago\n",
@@ -339,7 +364,8 @@ pub(super) fn describe_review(view: &ReviewView, status: &Status, now: Timestamp
     fact("assigned to", view.assignee.clone());
     fact("decided", view.decided.as_ref().map(ToString::to_string));
     if let Some(Proposed { action, by, at, why, output }) = &view.proposed {
-        fact("proposed", Some(format!("{} by {by} at {at}: {why}", decision_name(view, *action))));
+        let name = if skip.is_proposed { SKIP } else { decision_name(view, *action) };
+        fact("proposed", Some(format!("{name} by {by} at {at}: {why}")));
         fact("with value", output.clone());
     }
     for offer in &view.offers {
@@ -354,6 +380,9 @@ pub(super) fn describe_review(view: &ReviewView, status: &Status, now: Timestamp
             _ => "",
         };
         text.push_str(&format!("    {name:<14}{description}{command}{approval_note}{refused}\n"));
+        if skip.is_offered && offer.action == Action::MarkNotApplied {
+            text.push_str(&format!("    {SKIP:<14}{}{approval_note}{refused}\n", SKIP_STEP.description));
+        }
     }
     text
 }

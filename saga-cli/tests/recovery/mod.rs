@@ -9,6 +9,7 @@ mod restarts;
 mod retry_now;
 mod runbook;
 mod sagas;
+mod skips;
 
 use saga_core::decide::State;
 use saga_core::journal::Decision;

@@ -14,6 +14,7 @@ use saga_core::journal::{Action, Reason};
 use saga_core::operator::{
     Consequences, Expected, Form, Offer, OperatorAction, Proposed, Refusal, ReviewView, StepPage,
 };
+use saga_operator::SKIP;
 use saga_operator::text::{self, DecisionText};
 
 /// Everything needed to render the forms of a review.
@@ -64,7 +65,10 @@ pub(crate) fn decisions(forms: &ReviewForms<'_>) -> Markup {
         h2 { @if forms.asks_for_answer() { "Your answer" } @else { "Decisions" } }
         @if review.offers.is_empty() { p { "This review is settled." } }
         @if let Some(proposed) = &review.proposed { (proposal(forms, proposed)) }
-        @for offer in &review.offers { (decision_form(forms, offer)) }
+        @for offer in &review.offers {
+            (decision_form(forms, offer))
+            @if offer.action == Action::MarkNotApplied { (skip_form(forms, offer)) }
+        }
         @if !review.offers.is_empty() { (assignment_and_notes(forms)) }
     }
 }
@@ -72,7 +76,9 @@ pub(crate) fn decisions(forms: &ReviewForms<'_>) -> Markup {
 /// Renders a proposal that awaits approval, with everything that the proposer saw.
 fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
     let is_own = forms.context.operator.is_self(&proposed.by);
-    let DecisionText { label: name, description, .. } = text::decision(forms.review, proposed.action, forms.status);
+    let skips = forms.plans.skip.is_proposed;
+    let DecisionText { label: name, description, .. } =
+        if skips { text::SKIP_STEP } else { text::decision(forms.review, proposed.action, forms.status) };
     let approval = forms.plans.approval.as_ref();
     let refusal = approval.and_then(|plan| plan.refusal.as_ref());
     let needs_output = refusal == Some(&Refusal::OutputRequired);
@@ -88,7 +94,7 @@ fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
             p { b { (proposed.by) } " proposes: " b { (name) } ". " small { (description) } }
             (components::quote(&proposed.why))
             @if let Some(output) = &proposed.output { div.proposed-value { @if forms.asks_for_answer() { "The answer is " } @else { "The step returned " } (components::value(forms.context, output)) } }
-            (forms.consequences(proposed.action))
+            @if !skips { (forms.consequences(proposed.action)) }
             @match blocking_refusal {
                 Some(refusal) => (approval_refusal(refusal)),
                 None => form method="post" action=(forms.url("approve")) {
@@ -166,6 +172,30 @@ fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
                     (components::confirmation_field(confirmation(offer.action, forms.review.reason)))
                 }
                 button.danger[offer.sensitive] type="submit" { @if offer.two_people { "Propose: " } (name) }
+            }
+        }
+    }
+}
+
+/// Renders the form of a skip, if that is offered. It needs the same role and approval as `mark`.
+fn skip_form(forms: &ReviewForms<'_>, mark: &Offer) -> Markup {
+    let Some(token) = &forms.plans.skip_token else { return Markup::default() };
+    let DecisionText { label: name, description, .. } = text::SKIP_STEP;
+    if let Some(reason) = &mark.refused {
+        return components::disabled_action(name, reason);
+    }
+    let was_submitted = forms.submitted.get("action") == Some(SKIP);
+    html! {
+        details.offer name="offer" id=(SKIP) open[was_submitted] {
+            summary { b { (name) } small { (description) @if mark.two_people { " A second person must approve." } } }
+            form method="post" action=(forms.url("decide")) {
+                (components::form_key())
+                (components::plan_field(token))
+                input type="hidden" name="action" value=(SKIP);
+                input type="hidden" name="seen" value=(forms.review.length);
+                (components::reason_field("Reason", true, if was_submitted { forms.submitted.get("why") } else { None }))
+                (components::confirmation_field(SKIP))
+                button.danger type="submit" { @if mark.two_people { "Propose: " } (name) }
             }
         }
     }

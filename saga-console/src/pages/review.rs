@@ -42,6 +42,7 @@ pub(crate) async fn page(
         Some(seen) => Some(context.operator.carried_out(run, review, seen).await?),
         None => None,
     };
+    let was_skipped = carried_out.is_some() && context.operator.was_skipped(view).await?;
     let title = title(view);
     let step = view.call.and_then(|call| run_page.steps.iter().find(|step| step.view.call == call));
     let mut last = view.last.clone();
@@ -84,7 +85,7 @@ pub(crate) async fn page(
             div #status data-live { (status_badge(view)) }
         }
         (components::form_error(form_error.as_ref()))
-        div #decision-status data-live { @if let Some(carried_out) = &carried_out { (decision_status(context, view, carried_out)) } }
+        div #decision-status data-live { @if let Some(carried_out) = &carried_out { (decision_status(context, view, carried_out, was_skipped)) } }
         div #outcome data-live { (outcome(step, carried_out.as_ref())) }
         div #notices data-live {
             @if let Some(warning) = &warning { p.notice.warn { (display::message(warning)) } }
@@ -135,12 +136,13 @@ fn warnings(
 }
 
 /// Renders whether a worker has carried out the submitted decision.
-fn decision_status(context: &RequestContext, view: &ReviewView, carried_out: &CarriedOut) -> Markup {
+fn decision_status(context: &RequestContext, view: &ReviewView, carried_out: &CarriedOut, was_skipped: bool) -> Markup {
     let run = view.run;
     html! {
         @match carried_out {
             CarriedOut::Yes { action } => p.notice.good role="status" {
                 @match (action, view.reason) {
+                    _ if was_skipped => "The step was skipped. ",
                     (Action::MarkApplied, Reason::AnswerWanted) => "The run received the answer. ",
                     (Action::MarkUndone, Reason::Discrepancy) => "Marked as corrected. ",
                     _ => { "Carried out: " (display::plain(action.name())) ". " }

@@ -12,8 +12,14 @@ use crate::value_form;
 use saga_core::RunId;
 use saga_core::journal::{Action, Decision};
 use saga_core::operator::{ActionOutcome, OperatorAction, Refusal, is_sensitive};
+use saga_operator::SKIP;
 
 pub(crate) async fn decide(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
+    if form.get("action") == Some(SKIP) {
+        let seen = seen(&form)?;
+        let outcome = submit(&context, &OperatorAction::Skip { run, review, seen }, Some(SKIP), &form).await?;
+        return respond(&context, run, review, outcome, seen).await;
+    }
     let action = form.get("action").and_then(Action::named);
     let output = entered_output(&context, run, review, &form).await?;
     let Some(decision) = action.and_then(|action| decision(action, output.as_deref(), form.get("owner"))) else {

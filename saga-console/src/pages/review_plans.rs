@@ -6,7 +6,7 @@
 use crate::context::RequestContext;
 use crate::error::PageResult;
 use saga_core::journal::{Action, Decision};
-use saga_core::operator::{ActionPlan, OperatorAction, Refusal};
+use saga_core::operator::{ActionPlan, OperatorAction, Refusal, SkipState};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Page, ReviewFilter};
 use saga_core::{Payload, RunId};
@@ -15,6 +15,10 @@ use saga_core::{Payload, RunId};
 pub(crate) struct ReviewPlans {
     /// The token of each offered decision.
     tokens: Vec<(Action, String)>,
+    /// Whether a skip is offered or proposed.
+    pub(crate) skip: SkipState,
+    /// The token of the skip, if that is offered.
+    pub(crate) skip_token: Option<String>,
     /// The plan of approving the open proposal.
     pub(crate) approval: Option<ActionPlan>,
     /// The reason why this user cannot withdraw or reject the open proposal, if they cannot.
@@ -33,6 +37,10 @@ impl ReviewPlans {
             let action = decision.action();
             let plan = context.plan(OperatorAction::Decide { run, review, decision, seen: None }).await?;
             plans.tokens.push((action, plan.token));
+        }
+        plans.skip = operator.skip_state(view).await?;
+        if plans.skip.is_offered {
+            plans.skip_token = Some(context.plan(OperatorAction::Skip { run, review, seen: None }).await?.token);
         }
         if let Some(proposed) = &view.proposed {
             let approve = OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: None, output: None };
