@@ -275,6 +275,6 @@ fn the_simulator_excuses_a_check_that_expects_the_effect_of_a_skipped_step() {
 #[test]
 fn a_skip_keeps_the_invariants_in_a_child() {
     let team = explore(team).environment(World::clone).child::<access>();
-    let summary = team.everything().faults(0).walks(150, 11).prove();
+    let summary = team.everything().faults(1).prove();
     assert!(summary.events.contains_key("skip"), "{summary}");
 }
