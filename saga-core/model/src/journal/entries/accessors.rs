@@ -23,6 +23,7 @@ impl Entry {
             Entry::Looked { .. } => "looked",
             Entry::StepDone { .. } => "step_done",
             Entry::StepFailed { .. } => "step_failed",
+            Entry::StepSkipped(_) => "step_skipped",
             Entry::Undone { .. } => "undone",
             Entry::Kept { .. } => "kept",
             Entry::ChildRecalled { .. } => "child_recalled",
@@ -102,6 +103,7 @@ impl Entry {
             | Entry::BackoffEnded { call, .. }
             | Entry::StepDone { call, .. }
             | Entry::StepFailed { call, .. }
+            | Entry::StepSkipped(call)
             | Entry::Undone { call, .. }
             | Entry::Kept { call }
             | Entry::KeyRenewed { call }
@@ -186,6 +188,7 @@ impl Entry {
             | Entry::Looked { .. }
             | Entry::StepDone { .. }
             | Entry::StepFailed { .. }
+            | Entry::StepSkipped(_)
             | Entry::Undone { .. }
             | Entry::Kept { .. }
             | Entry::TurnBegan { .. }
