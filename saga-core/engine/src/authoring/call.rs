@@ -187,6 +187,7 @@ impl<S: Step> Future for OrDuplicate<'_, S> {
         let Call { saga, state, .. } = &mut self.0;
         match state.advance(saga, S::CONTRACT.name, callee, context.waker()) {
             Some((_, Answer::Duplicate(run))) => return Poll::Ready(Ok(Err(Duplicate { run }))),
+            Some((call, Answer::Nothing)) => return Poll::Ready(Ok(Ok(skipped(saga.exchange.run(), call)))),
             Some((call, answer)) => match step_result(call, answer) {
                 Ok(result) => return Poll::Ready(result.map(|output| Ok(recorded(saga.exchange.run(), call, output)))),
                 Err(fault) => saga.exchange.fail(fault),

@@ -376,8 +376,7 @@ pub enum Entry {
         /// The serialized state.
         state: Payload,
     },
-    /// The run was given blobs that other runs wrote. Stores keep those runs while this one is open. Since journal
-    /// format 4.
+    /// The run was given blobs of other runs, which stores keep while this one is open. Since journal format 4.
     UsesBlobs {
         /// The runs that wrote them.
         owners: Vec<RunId>,
