@@ -44,6 +44,8 @@ pub async fn unlimited(cx: &mut Saga) -> Result<(), PlainFailure> {
 struct Database {
     pool: Semaphore,
     latency_millis: AtomicU64,
+    /// The further time that a run needs to join a stored queue.
+    join_millis: AtomicU64,
     is_down: AtomicBool,
     /// Whether it fails the reads of journals, after their latency.
     has_no_journals: AtomicBool,
@@ -57,6 +59,7 @@ impl Database {
         Arc::new(Database {
             pool: Semaphore::new(8),
             latency_millis: AtomicU64::new(0),
+            join_millis: AtomicU64::new(0),
             is_down: AtomicBool::new(false),
             has_no_journals: AtomicBool::new(false),
             pending: AtomicUsize::new(0),
@@ -105,6 +108,10 @@ impl Interceptor for Database {
     ) -> StoreFuture<'a, bool> {
         let name = name.to_owned();
         Box::pin(async move {
+            let join_millis = self.join_millis.load(SeqCst);
+            if join_millis > 0 && name.starts_with("limit-queue") && value.is_some() {
+                tokio::time::sleep(Duration::from_millis(join_millis)).await;
+            }
             self.request("swap").await?;
             registers.swap_register(&name, expected, value).await
         })
@@ -149,6 +156,16 @@ async fn backlog_at_a_limit_slows_down_with_the_database_and_recovers() {
         assert!(100 * calls >= percent * control, "{figures}");
     }
     assert!(peak <= 64 && claims <= 1_000 + 2 * site.service.total() as u64, "{figures}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn runs_on_their_way_to_the_stored_queue_take_no_permits() {
+    let (site, database) = (Site::new(), Database::new());
+    database.join_millis.store(500, SeqCst);
+    site.start(600, |_| limited("bulk".into())).await;
+    let _engine = database.worker(&site).saga::<limited>().start().await.unwrap();
+    let calls = calls_at(0, &database, &site).await;
+    assert!(calls >= 90, "{calls} of 100 calls");
 }
 
 /// The runs that wake up together compete for claims with those that the limit wakes.

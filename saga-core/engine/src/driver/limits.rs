@@ -294,6 +294,8 @@ impl RunDriver {
             // All branches that wait in one queue with one rank share a place.
             places.entry((queue.id.clone(), waiter.rank)).or_insert_with(|| (queue.clone(), waiter));
         }
+        // A backlog can delay the join for seconds. A ticket that was granted meanwhile would keep its permit unused.
+        self.tickets = None;
         // Join first. If the run is woken before it has released its lease, the store refuses the release.
         for (queue, waiter) in places.values() {
             if let Some(registers) = shared.store.registers() {
@@ -302,7 +304,6 @@ impl RunDriver {
             }
             queue.stored.notify_one();
         }
-        self.tickets = None;
         self.park(shared, until, self.last_resort(shared)).await
     }
 }

@@ -52,8 +52,12 @@ const MIN_REACH: usize = 8;
 /// How long a ticket is reserved for a run that was woken and has not been claimed yet.
 pub(crate) const RESERVED: Duration = Duration::from_secs(1);
 
-/// The period over which a queue measures how fast it moves.
+/// The period over which a queue measures how fast it moves. It ends with the last admission.
 const RECENT: Duration = Duration::from_secs(2);
+
+/// A queue stands still if it has admitted nothing for this long. On a slow store, five calls can end together every
+/// three seconds. Their successors must be ready by then, so a shorter pause does not count.
+const STANDSTILL: Duration = Duration::from_secs(5);
 
 /// Identifies a queue among all workers.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -113,7 +117,7 @@ struct State {
     /// The waiting attempts, each with the lease through which its run is woken. A run in the stored queue has none.
     waiting: BTreeMap<Position, Option<Arc<HeldLease>>>,
     turns: Turns,
-    /// The times at which waiting attempts were admitted within the last [`RECENT`].
+    /// The times at which waiting attempts were admitted within [`RECENT`].
     admitted: VecDeque<Instant>,
     /// The number of the next ticket.
     next: u64,
@@ -271,7 +275,11 @@ impl Queue {
     pub(crate) fn pace(&self) -> usize {
         let mut state = self.state.lock();
         let now = Instant::now();
-        while state.admitted.pop_front_if(|at| *at + RECENT <= now).is_some() {}
+        let period_end = match state.admitted.back() {
+            Some(last) if now < *last + STANDSTILL => *last,
+            _ => now,
+        };
+        while state.admitted.pop_front_if(|at| *at + RECENT <= period_end).is_some() {}
         // A rate with a long period admits a burst, and then nothing.
         if self.limit().rate.is_some_and(|(_, period)| period > RECENT) { 0 } else { state.admitted.len() }
     }

@@ -32,11 +32,6 @@ const TICK: Duration = Duration::from_millis(50);
 /// The delay after an error.
 const RETRY: Duration = Duration::from_millis(400);
 
-/// After reading a long queue, a worker ignores the runs that join it for this multiple of the time that the read took.
-///
-/// A backlog joins the queue without pause. On a slow store, reading again for each run would leave no time for wakeups.
-const REST_FACTOR: u32 = 4;
-
 /// The start of one stored queue.
 pub(super) struct Head<'a> {
     shared: &'a Shared,
@@ -50,8 +45,6 @@ pub(super) struct Head<'a> {
     is_outdated: bool,
     /// The ranks of which the last read left waiters out, each with the number of proxies that it got.
     truncated: Vec<(Rank, usize)>,
-    /// See [`REST_FACTOR`].
-    rests_until: Instant,
 }
 
 struct Proxy {
@@ -73,7 +66,6 @@ impl<'a> Head<'a> {
             reserved: Vec::new(),
             is_outdated: true,
             truncated: Vec::new(),
-            rests_until: Instant::now(),
         };
         if queue.id.key.is_some() {
             head.is_outdated = head.read().await.is_err();
@@ -113,11 +105,9 @@ impl<'a> Head<'a> {
             }
             drop(in_use);
             let is_moving = self.is_moving();
-            let is_resting = !self.truncated.is_empty() && Instant::now() < self.rests_until;
             tokio::select! {
                 biased;
-                () = queue.stored.notified(), if !is_resting => self.is_outdated = true,
-                () = tokio::time::sleep_until(self.rests_until), if is_resting => {}
+                () = queue.stored.notified() => self.is_outdated = true,
                 () = queue.proxy_granted.notified() => {}
                 () = tokio::time::sleep(TICK), if is_moving => {}
                 () = shared.paused_time.sleep(REFRESH.saturating_sub(refreshed.elapsed())), if is_refreshed => {}
@@ -152,7 +142,6 @@ impl<'a> Head<'a> {
 
     /// Makes the proxies match the start of the stored queue.
     async fn read(&mut self) -> Result<(), StoreError> {
-        let started = Instant::now();
         let window = self.window();
         let mut reader = Reader::new(self.shared, self.registers);
         let mut found = Vec::new();
@@ -165,7 +154,6 @@ impl<'a> Head<'a> {
             }
             found.extend(waiters);
         }
-        self.rests_until = Instant::now() + (started.elapsed() * REST_FACTOR).min(REFRESH);
         // A proxy that has its permit stays. Its tenant is last in turn by now, so the read may have left it out.
         let names = BTreeSet::from_iter(found.iter().map(|(waiter, _)| waiter.name()));
         self.proxies.retain(|name, proxy| names.contains(name) || proxy.ticket.is_granted());
@@ -181,8 +169,8 @@ impl<'a> Head<'a> {
 
     /// Wakes the runs that have a permit, and those that will have one by the time a worker takes them.
     async fn wake_ready(&mut self) -> Result<(), StoreError> {
-        // `pace` covers two seconds, so this is the number of permits that are expected within one second.
-        let soon = self.queue.pace() / 2;
+        // These are also the runs that keep their lease while they wait.
+        let soon = self.queue.pace();
         // The rank and tenant of the last proxy that was too far back. Their later ones need no check.
         let mut too_far: Option<(Rank, String)> = None;
         let is_ready = |_: &String, Proxy { waiter, ticket, may_wake_early }: &mut Proxy| {
