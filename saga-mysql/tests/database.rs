@@ -1,6 +1,8 @@
 //! Adapts MySQL to the tests that all SQL stores share.
 
 use saga_cluster::MySqlServer;
+use saga_core::store::ManualClock;
+use saga_mysql::MySqlOptions;
 use sqlx::{AssertSqlSafe, Executor, MySql, MySqlConnection, MySqlPool};
 
 pub(crate) use saga_mysql::{MySqlStore as Store, MySqlTransaction as StepTransaction};
@@ -36,6 +38,11 @@ impl Database {
     /// Opens the store again, as another process would.
     pub(crate) async fn reopen(&self) -> Store {
         Store::open(&self.server.url()).await.unwrap()
+    }
+
+    /// Opens the store again, with a clock that the test controls.
+    pub(crate) async fn reopen_with(&self, clock: ManualClock) -> Store {
+        MySqlOptions::url(&self.server.url()).clock(clock).open().await.unwrap()
     }
 
     /// Restores a backup of the current state elsewhere. The store works until the second value is dropped.

@@ -1,6 +1,8 @@
 //! Adapts PostgreSQL to the tests that all SQL stores share.
 
 use saga_cluster::Cluster;
+use saga_core::store::ManualClock;
+use saga_postgres::PgOptions;
 use sqlx::{AssertSqlSafe, Executor, PgConnection, PgPool, Postgres};
 
 pub(crate) use saga_postgres::{PgStore as Store, PgTransaction as StepTransaction};
@@ -42,6 +44,11 @@ impl Database {
     /// Opens the store again, as another process would.
     pub(crate) async fn reopen(&self) -> Store {
         Store::open(&self.server.url()).await.unwrap()
+    }
+
+    /// Opens the store again, with a clock that the test controls.
+    pub(crate) async fn reopen_with(&self, clock: ManualClock) -> Store {
+        PgOptions::url(&self.server.url()).clock(clock).open().await.unwrap()
     }
 
     /// Restores a backup of the current state elsewhere. The store works until the second value is dropped.

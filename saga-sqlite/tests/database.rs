@@ -2,6 +2,8 @@
 
 use crate::common::TestStore;
 use rusqlite::{Connection, TransactionBehavior};
+use saga_core::store::ManualClock;
+use saga_sqlite::SqliteOptions;
 
 pub(crate) use saga_sqlite::{SqliteStore as Store, SqliteTransaction as StepTransaction};
 
@@ -40,6 +42,11 @@ impl Database {
     /// Opens the store again, as another process would.
     pub(crate) async fn reopen(&self) -> Store {
         Store::open(&self.file.path).unwrap()
+    }
+
+    /// Opens the store again, with a clock that the test controls.
+    pub(crate) async fn reopen_with(&self, clock: ManualClock) -> Store {
+        SqliteOptions::file(&self.file.path).clock(clock).open().unwrap()
     }
 
     /// Opens a copy of the current state, without a recovery. The store works until the second value is dropped.

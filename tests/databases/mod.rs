@@ -8,6 +8,7 @@ mod breakers;
 mod caller_transactions;
 mod counts;
 mod dead_letters;
+mod deadlocks;
 pub(crate) mod messages;
 pub(crate) mod outbox;
 mod recovery;
