@@ -12,8 +12,8 @@ use std::sync::Arc;
 use tokio::sync::{Notify, Semaphore};
 
 /// The most runs of a worker that join stored queues at once. A backlog would otherwise fill the store's connections, and
-/// the attempts that have permits would wait behind it. MySQL has only four connections for commits and registers.
-const JOINS_AT_ONCE: usize = 2;
+/// the attempts that have permits would wait behind it.
+const JOINS_AT_ONCE: usize = 16;
 
 /// A limit as the worker's steps declare it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
