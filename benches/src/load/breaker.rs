@@ -9,10 +9,10 @@ use saga_core::Defaults;
 use saga_core::contract::Retry;
 use std::time::Duration;
 
-const HEALTHY_CALLS: u32 = 100;
+const HEALTHY_CALLS: u32 = 60;
 
 /// The time in which the healthy calls, or the orders, are started.
-const PERIOD: Duration = Duration::from_secs(30);
+const PERIOD: Duration = Duration::from_secs(60);
 
 /// The time that the failing calls get to open the breaker.
 const HEAD_START: Duration = Duration::from_secs(2);
@@ -49,7 +49,7 @@ async fn delayed_calls(trial: &Trial, failing_tenant: Option<&str>, cause: &str)
         delayed += u32::from(journal.iter().any(|entry| entry.kind == "breaker_awaited"));
     }
     let what = format!("healthy calls of {HEALTHY_CALLS} that {cause} delay");
-    Ok(vec![Count::new(what, delayed).at_most(4).timed_out_if(!are_served)])
+    Ok(vec![Count::new(what, delayed).at_most(2).timed_out_if(!are_served)])
 }
 
 /// The main provider is down, so each order has to fall back to the second one.
