@@ -28,6 +28,10 @@ pub fn check(run: &Run, review: &Review, is_skippable: impl Fn(&str) -> bool) ->
     const NOT_REFUSED: &str = "only a step that was refused can be skipped";
     let call = review.call.ok_or(NOT_REFUSED)?;
     let step = run.step(call).ok_or(NOT_REFUSED)?;
+    // The backup has this review. In the lost period, a person has retried the step, and it has succeeded.
+    if run.active_recovery().is_some() {
+        return Err("the step cannot be skipped, because a restore may have lost its effect: retry it first");
+    }
     let has_left_writes = run.failure_code(call, Phase::Forward) == Some(Code::TransactionEnded);
     if step.may_have_an_effect() || run.is_partly_done(call) || has_left_writes {
         return Err("the step cannot be skipped, because its effect or a part of it may exist");

@@ -133,7 +133,7 @@ fn last_common_call<'a>(at: &Situation<'a>, state: &CatchUp) -> CommonCall<'a> {
         let precedes_the_loss = (call.0 as usize) < state.shared_calls;
         if precedes_the_loss || nodes.iter().any(|node| at.definition.effect_at(node).is_some()) {
             let unsuccessful_step = match at.run.step(call) {
-                Some(step) if step.output().is_none() => Some((call, step)),
+                Some(step) if step.output().is_none() && !at.run.is_skipped(call) => Some((call, step)),
                 _ => None,
             };
             return CommonCall { nodes, unsuccessful_step };
