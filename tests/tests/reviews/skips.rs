@@ -96,6 +96,26 @@ async fn a_skip_waits_for_a_worker_and_the_journal_says_who_and_why() {
     assert!(page.contains("anna skipped the step") && page.contains("the account is closed"), "{page}");
 }
 
+#[saga(version = 1, owner = "hr", deadline = "1h", keeps(hold))]
+pub async fn held_payment(cx: &mut Saga) -> Result<(), Failed> {
+    hold(cx).await?;
+    pay(cx, "closed").await?;
+    pay(cx, "next").await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_run_continues_after_a_skip_of_its_pivot_although_its_deadline_has_passed() {
+    let harness = with_closed_account();
+    let engine = harness.worker().saga::<held_payment>().start().await.unwrap();
+    let run = engine.start(held_payment()).await.unwrap();
+    harness.review(run.id()).await;
+    tokio::time::sleep(Duration::from_secs(7_200)).await;
+    assert_done(harness.skip(&harness.review(run.id()).await).await);
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
+    assert_eq!(harness.remote.sent(), ["hold", "closed", "pay"]);
+}
+
 #[step(irreversible, idempotent(key), retriable, once(payout = invoice), approval = "two")]
 pub async fn pay_once(cx: &StepCx<FakeRemote>, invoice: u32) -> Result<u64, RemoteError> {
     let _ = invoice;

@@ -25,7 +25,7 @@ pub struct DecisionText {
 /// The wording of a skip.
 pub const SKIP_STEP: DecisionText = DecisionText {
     label: "Skip the step",
-    description: "The step is never applied, and the run continues without it. If its work is still due, do that by hand.",
+    description: "The step is never applied, and the run continues without it. If you do its work by hand, mark it as applied instead.",
 };
 
 /// Describes a decision about a review of this run.

@@ -17,6 +17,12 @@ impl Run {
             CallState::Wait(wait) => self.index.waits.set(call, wait.ended.is_none()),
             CallState::Value(value) => self.index.undos.set(call, value.settled().is_none()),
         }
+        // An operator skips the shipment of a paid order. The body continues as after its pivot, so the deadline must not
+        // refund the order.
+        let is_pivot = matches!(state, CallState::Step(step) if step.pivot);
+        if is_pivot && self.is_skipped(call) {
+            self.index.pivots.set(call, true);
+        }
     }
 
     /// Records the time of each call and result that the entry has added, and that of an unwind, a review or a hold.

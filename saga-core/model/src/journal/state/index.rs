@@ -158,14 +158,15 @@ impl Run {
         self.open_steps().next().is_some() || self.open_waits().next().is_some()
     }
 
-    /// Returns whether an irreversible effect exists or may exist. Such a run cannot unwind.
+    /// Returns whether an irreversible effect exists, may exist, or was skipped. Such a run cannot unwind.
     pub fn past_pivot(&self) -> bool {
         !self.index.pivots.is_empty()
     }
 
     /// Returns whether an irreversible effect is confirmed. Until then, the pivot may fail, and the run then unwinds.
     pub(crate) fn has_confirmed_pivot(&self) -> bool {
-        self.index.pivots.iter().filter_map(|call| self.step(call)).any(|step| step.output().is_some())
+        let is_confirmed = |call| self.step(call).is_some_and(|step| step.output().is_some());
+        self.index.pivots.iter().any(|call| is_confirmed(call) || self.is_skipped(call))
     }
 
     /// Like [`Run::past_pivot`], but ignores the pivots whose evidence was consumed. Releases up to 0.1.2 did that, so
