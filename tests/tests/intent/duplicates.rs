@@ -168,7 +168,7 @@ async fn nine_of_ten_who_race_for_a_coupon_get_their_answer_soon_after_the_winne
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_duplicate_names_the_holder_even_after_a_purge_and_is_no_pivot() {
+async fn a_duplicate_names_the_holder_is_no_pivot_and_needs_a_person_after_a_purge() {
     let harness = Harness::new();
     let engine = worker(&harness).await;
     let first = engine.start(payroll(1)).await.unwrap();
@@ -180,8 +180,12 @@ async fn a_duplicate_names_the_holder_even_after_a_purge_and_is_no_pivot() {
     assert_done(harness.anna().cancel(cancelled.id(), "a mistake").await.unwrap());
     assert!(matches!(outcome!(cancelled), RunOutcome::Cancelled { .. }));
 
-    assert!(!harness.person("root", Role::Admin).purge(seconds(1), "old").await.unwrap().unwrap().is_empty());
     assert_eq!(outcome!(engine.start(late_salary(0)).await.unwrap()), RunOutcome::Completed(Some(first.id())));
+
+    assert!(!harness.person("root", Role::Admin).purge(seconds(1), "old").await.unwrap().unwrap().is_empty());
+    let after_purge = engine.start(late_salary(0)).await.unwrap().id();
+    let review = format!("{:?}", harness.review(after_purge).await);
+    assert!(review.contains("once_conflict"), "{review}");
     assert_eq!(harness.remote.sent(), ["salary"]);
 }
 

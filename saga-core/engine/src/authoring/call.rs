@@ -169,7 +169,7 @@ pub trait DeclaresOnce {}
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Duplicate {
-    /// The run that has made the effect. It may be this run, or one that has been purged.
+    /// The run that has made the effect. It may be this run.
     pub run: RunId,
 }
 

@@ -19,7 +19,7 @@ pub(crate) fn check(context: &Context, runs: &Runs) -> Option<String> {
     for run in runs.iter() {
         for (call, step) in run.steps() {
             if let Some(holder) = run.duplicate_of(call)
-                && lacks_effect(context, runs, holder)
+                && lacks_effect(runs, holder)
             {
                 let duplicate = format!("`{}` ({call}) of run {}", step.step, run.position);
                 return Some(format!("{duplicate} was answered as a duplicate, but the other effect does not exist"));
@@ -35,15 +35,13 @@ pub(crate) fn check(context: &Context, runs: &Runs) -> Option<String> {
 }
 
 /// Whether the effect of a duplicate's holder was never confirmed, or its run has undone it without an operator.
-fn lacks_effect(context: &Context, runs: &Runs, holder: Holder) -> bool {
+fn lacks_effect(runs: &Runs, holder: Holder) -> bool {
     let Some(run) = runs.by_id(holder.run) else { return false };
     let Some(step) = run.step(holder.call) else { return false };
     // After the pivot, only a rewind or a decision about a leftover undoes a final effect.
     let is_up_to_operator = run.is_rewound(holder.call) || (run.past_pivot() && !run.reviews.is_empty());
     let is_undone = step.undone.is_some() && !is_up_to_operator;
-    // The claim of a purged run counts as its effect, whatever its journal said.
-    let is_unconfirmed = step.output().is_none() && !context.is_archived(run.id);
-    is_undone || is_unconfirmed
+    is_undone || step.output().is_none()
 }
 
 /// Checks right after a step has taken effect, because an undo could hide a duplicate later.

@@ -47,9 +47,8 @@ impl HolderRun<'_> {
         match self {
             // The operator who has abandoned a run may have reversed its effects by hand.
             HolderRun::Loaded(other, _) => other.stands(call) && !matches!(other.ended(), Some(End::Abandoned { .. })),
-            HolderRun::Unreadable { .. } => false,
-            // A coupon was redeemed last year. The claim is all that remains, and its run has not released it.
-            HolderRun::Purged => true,
+            // A run was abandoned before its payment succeeded, and then purged. Its claim looks like any other.
+            HolderRun::Unreadable { .. } | HolderRun::Purged => false,
         }
     }
 }
