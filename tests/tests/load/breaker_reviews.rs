@@ -143,7 +143,7 @@ async fn undo_that_expires_in_review_is_not_sent() {
         site.requests().capacity = Some(0);
         pass(900).await;
         if was_asked_for_in_time {
-            // After an escalation, the `retry` is a request for the undo. The breaker keeps that from being sent.
+            // A person retries the undo in time, but the breaker keeps it from being sent.
             site.maintain(minutes(5)).await;
             for decision in [Decision::Escalate { owner: "finance".into() }, Decision::Retry] {
                 site.perform(OperatorAction::Decide { run, review: 1, decision, seen: None }).await;
@@ -157,6 +157,25 @@ async fn undo_that_expires_in_review_is_not_sent() {
         assert_eq!(site.open_codes().await, ["undo_too_late"]);
         assert_eq!(site.requests().log.len(), 1);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn retry_of_an_escalated_review_sends_no_expired_undo() {
+    let site = Site::new();
+    let engine = site.impatient_worker(Defaults::V1).await;
+    let run = engine.start(withdrawn_order()).await.unwrap().id();
+    pass(1).await;
+    site.requests().capacity = Some(0);
+    pass(900).await;
+    let decide = |decision| OperatorAction::Decide { run, review: 1, decision, seen: None };
+    site.perform(decide(Decision::Escalate { owner: "finance".into() })).await;
+    pass(1_800).await;
+    site.recover(&engine).await;
+    pass(3_000).await;
+    site.perform(decide(Decision::Retry)).await;
+    pass(70).await;
+    assert_eq!(site.open_codes().await, ["undo_too_late"]);
+    assert_eq!(site.requests().log.len(), 1);
 }
 
 #[tokio::test(start_paused = true)]

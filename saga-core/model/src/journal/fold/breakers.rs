@@ -1,7 +1,7 @@
 //! Folds the waits of calls at circuit breakers, and tracks how long each call has been delayed.
 
 use super::Rejection;
-use crate::journal::entries::{BreakerHold, BreakerPass, Entry, Look, RecoveryEvent, ReviewKind};
+use crate::journal::entries::{BreakerHold, BreakerPass, Decision, Entry, Look, RecoveryEvent, ReviewKind};
 use crate::journal::state::{BreakerWait, CallRecord, Delayed, RetryCause, Run};
 use crate::run::{CallNumber, Timestamp};
 
@@ -79,6 +79,8 @@ impl Run {
                 }
             }
             Entry::UnwindStarted { .. } | Entry::WentBack { .. } | Entry::Ended { .. } => self.end_all_delays(),
+            // The review of a wait goes to another owner. It stays open, and a `retry` must still only end that wait.
+            Entry::ReviewSettled { decision: Decision::Escalate { .. }, .. } if self.has_overdue_wait() => {}
             // One branch waits at a breaker while a review of another stops the whole run for a day. That day must not
             // count as time at the breaker.
             Entry::ReviewSettled { review, .. } if ReviewKind::of(*review) == ReviewKind::Blocking => {
@@ -86,6 +88,10 @@ impl Run {
             }
             _ => {}
         }
+    }
+
+    fn has_overdue_wait(&self) -> bool {
+        self.optional().calls.delayed().any(|call| self.decision_to_go_on(call).is_some())
     }
 
     fn end_delay(&mut self, call: CallNumber) {
