@@ -21,9 +21,6 @@ pub const ROUND: Duration = Duration::from_secs(1);
 /// A service that has earned this many passes in one round has recovered, however many calls still wait.
 pub const MAX_PASSES: u32 = 1_000;
 
-/// After this many trials without an answer, the service is taken to be down, and only the queue probes it.
-const MAX_TRIALS: usize = 3;
-
 /// The failure that has opened a breaker. It has no message, because runs of other tenants show it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trigger {
@@ -193,16 +190,19 @@ impl Outage {
         }
     }
 
-    /// Returns whether the next new call is to be a trial. The pause before a trial doubles.
+    /// Returns whether the next new call is to be a trial.
     ///
     /// A batch of 200 bad orders opens the breaker, and most of them wait in its queue. Its probes would all go to
-    /// those. Only a call that arrives later shows that the service is up.
+    /// those. Only a call that arrives later shows that the service is up. The batch may take any time to arrive, so
+    /// the trials never run out.
     pub fn is_trial_due(&self, now: Timestamp) -> bool {
-        if self.failure(now).is_none() || self.trials.len() >= MAX_TRIALS {
-            return false;
-        }
         let previous = self.trials.last().copied().unwrap_or(self.opened);
-        now.since(previous) >= ROUND * (1 << self.trials.len())
+        self.failure(now).is_some() && now.since(previous) >= self.trial_pause()
+    }
+
+    /// Returns the shortest time from the last trial to the next. Each trial doubles it.
+    fn trial_pause(&self) -> Duration {
+        self.trials.iter().fold(ROUND, |pause, _| pause.saturating_mul(2))
     }
 
     /// Records a trial, unless it is known. It takes the place of the next probe.
@@ -258,6 +258,10 @@ impl Outage {
             _ if self.earned > 0 => ROUND,
             // Each such probe can leave an unknown outcome for a person.
             Some(_) if queue.iter().all(Demand::is_fragile) => self.growing_interval(breaker),
+            // A trial has followed a probe by a second, for example. A longer pause makes up for that request.
+            Some(_) if self.trials.last() == Some(&self.issued) => {
+                self.trial_pause().clamp(breaker.probe_interval, 2 * breaker.probe_interval)
+            }
             Some(_) => breaker.probe_interval,
             // Without waiting calls, the end of a window closes the breaker.
             None => return self.window(self.issued),

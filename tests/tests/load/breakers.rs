@@ -158,6 +158,36 @@ async fn poison_orders_delay_few_healthy_calls() {
     assert!(delayed.iter().all(|delayed| *delayed < 3), "{delayed:?} of 60");
 }
 
+/// The batch still arrives when the breaker has opened, so most of it waits unsent at the front of the queue.
+#[tokio::test(start_paused = true)]
+async fn new_calls_pass_again_after_a_slow_batch_of_poison_orders() {
+    for batch_seconds in [12, 25] {
+        let site = Site::new();
+        let engine = site.worker(Retry::PATIENT).await;
+        for _ in 0..100 {
+            engine.start(submission("bad".into())).await.unwrap();
+            sleep(seconds(batch_seconds) / 100).await;
+        }
+        pass(2).await;
+        let delayed = site.delayed_calls(&engine, seconds(1)).await;
+        assert!(delayed < 10, "{delayed} of 60 after {batch_seconds} s");
+        pass(60).await;
+        assert_eq!(site.count(State::Completed).await, 60);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn steady_poison_orders_leave_probes_for_the_oldest_call() {
+    let site = Site::new();
+    let engine = site.worker(Retry::PATIENT).await;
+    for number in 0..120 {
+        let name = if number == 20 { "good" } else { "bad" };
+        engine.start(submission(name.into())).await.unwrap();
+        pass(2).await;
+    }
+    assert_eq!(site.count(State::Completed).await, 1);
+}
+
 #[tokio::test(start_paused = true)]
 async fn poison_orders_use_up_their_attempts_beside_healthy_calls() {
     let site = Site::new();
