@@ -5,6 +5,7 @@
 use crate::connection::{Fault, LOCK_BACKOFF, Sessions, WorkKind, work};
 use crate::isolation::{self, IsolationLevel};
 use crate::statements::{self, Tx, claim, workers};
+use crate::swaps::{Swap, Swaps};
 use crate::{schema, server};
 use saga_core::store::backend::backlog::Backlog;
 use saga_core::store::backend::{Backend, Job, JobOutput, Mutation, Query, Rows, Transaction, TypedQuery};
@@ -22,12 +23,13 @@ use tokio::sync::Notify;
 const RENEWAL_TIMEOUT: Duration = Duration::from_secs(4);
 
 pub(crate) struct MySqlBackend {
-    pub(crate) sessions: Sessions,
+    pub(crate) sessions: Arc<Sessions>,
     pub(crate) time: Arc<Time>,
     /// Wakes the idle workers of this process.
     pub(crate) due: Notify,
     /// The level of transactional steps, if the program has stated one.
     pub(crate) isolation_level: Option<IsolationLevel>,
+    swaps: Arc<Swaps>,
     backlog: Backlog,
     updates: RunUpdates,
     storage: server::Storage,
@@ -63,11 +65,14 @@ impl MySqlBackend {
         let time = Arc::new(Time { injected: clock, jumps: Pace::default() });
         let updates = RunUpdates::in_process();
         let backlog = Backlog::for_concurrent_writers();
+        let sessions = Arc::new(sessions);
+        let swaps = Swaps::new(Arc::clone(&sessions));
         MySqlBackend {
             sessions,
             time,
             due: Notify::new(),
             isolation_level,
+            swaps,
             backlog,
             updates,
             storage,
@@ -220,7 +225,9 @@ impl Backend for MySqlBackend {
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
         let kind = match mutation {
             Mutation::EnrollWorker { .. } | Mutation::ReleaseWorker(_) => WorkKind::Leases,
-            Mutation::SwapRegister { .. } => WorkKind::Commits,
+            Mutation::SwapRegister { name, expected, value } => {
+                return Box::pin(self.swaps.swap(Swap { name, expected, value }));
+            }
             _ => WorkKind::Writes,
         };
         let time = &self.time;

@@ -28,6 +28,7 @@ mod shared_transaction;
 mod statements;
 mod step_transaction;
 mod store;
+mod swaps;
 
 pub use isolation::IsolationLevel;
 pub use options::MySqlOptions;

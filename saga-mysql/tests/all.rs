@@ -18,5 +18,6 @@ mod locked_runs;
 mod opening;
 mod replication;
 mod step_errors;
+mod swaps;
 mod token_login;
 mod transactional;

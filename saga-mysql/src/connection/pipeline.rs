@@ -130,6 +130,13 @@ impl<'c> Pipeline<'c> {
         Ok(self.flush().await?.pop().is_some_and(|reply| reply.matched > 0))
     }
 
+    /// Runs writes, and returns whether each matched a row.
+    pub(crate) async fn execute_each(&mut self, statements: Vec<Sql>) -> Result<Vec<bool>, Fault> {
+        let queued = self.queue.len();
+        self.queue.extend(statements);
+        Ok(self.flush().await?.into_iter().skip(queued).map(|reply| reply.matched > 0).collect())
+    }
+
     /// Runs the queued statements, and returns their results in order.
     pub(crate) async fn flush(&mut self) -> Result<Vec<Reply>, Fault> {
         let queue = std::mem::take(&mut self.queue);

@@ -25,6 +25,7 @@ use uuid::Uuid;
 /// A kind of work. Each kind has its own share of the connections, so that none can starve another.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum WorkKind {
+    /// Commits, and one group of register swaps at a time.
     Commits,
     Claims,
     Leases,
