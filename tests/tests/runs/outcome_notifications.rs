@@ -40,12 +40,13 @@ impl Interceptor for Requests {
 #[tokio::test(start_paused = true)]
 async fn a_client_reads_the_outcome_of_a_short_run_in_one_request() {
     let store = virtual_store();
-    let _engine = Engine::builder(store.clone(), ()).saga::<nap>().start().await.unwrap();
     let requests = Arc::new(Requests::default());
-    let client = Client::new(Arc::new(InterceptedStore::new(store, requests.clone())));
+    let client = Client::new(Arc::new(InterceptedStore::new(store.clone(), requests.clone())));
     let run = client.start(nap(0)).await.unwrap();
     requests.0.lock().unwrap().clear();
-    assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Completed(())));
+    // The memory store does not announce due runs, but a worker claims them as soon as it starts.
+    let (outcome, _engine) = tokio::join!(run.outcome(), Engine::builder(store, ()).saga::<nap>().start());
+    assert!(matches!(outcome.unwrap(), RunOutcome::Completed(())));
     assert_eq!(*requests.0.lock().unwrap(), ["last_entries"]);
 }
 
