@@ -1,8 +1,9 @@
-//! Two opposite transfers wait for each other's exclusive key. A person is told.
+//! Two opposite transfers wait for each other's exclusive key. A person is told, and one decision ends that.
 
 use crate::database::Database;
 
 use saga_core::decide::State;
+use saga_core::journal::Decision;
 use saga_core::store::{ManualClock, Page, RunFilter, Store as _};
 use saga_core::time::{hours, minutes};
 use saga_core::{Engine, PlainFailure, Saga, Signal, StepCx, child, saga, signal, step};
@@ -51,10 +52,18 @@ async fn a_review_shows_the_cycle_of_opposite_transfers() {
     first.stop(minutes(1)).await;
 
     clock.advance(hours(3));
-    let _second = worker().await.unwrap();
+    let second = worker().await.unwrap();
     wait_until!(count(State::Review).await == 2, seconds = 60);
     let review = store.reviews(false, Page::first(9)).await.unwrap().remove(0);
     let message = &review.last.message;
     assert!(message.starts_with("deadlock"), "{message}");
     assert!(transfers.iter().all(|run| message.contains(&run.id().to_string())), "{message}");
+
+    // One decision ends the deadlock. The other review closes at the run's next look.
+    second.decide(review.run, review.review, Decision::Compensate, "anna", "a deadlock").await.unwrap();
+    wait_until!(count(State::Refused).await + count(State::Cancelled).await == 2, seconds = 60);
+    second.stop(minutes(1)).await;
+    clock.advance(minutes(5));
+    let _third = worker().await.unwrap();
+    wait_until!(count(State::Completed).await == 2, seconds = 60);
 }

@@ -5,6 +5,7 @@ mod find_or_create;
 mod labels;
 mod late_requests;
 mod listed_writes;
+mod payrolls;
 mod races;
 mod requests;
 mod review_actions;
