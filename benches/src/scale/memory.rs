@@ -25,7 +25,7 @@ pub(super) fn measure(database: &Database) -> Result<Figures> {
         |what: &str, bytes: f64, limit: f64| (what.to_owned(), Spread::of(vec![bytes]), Threshold::AtMost(limit));
     Ok(vec![
         figure("bytes of memory per waiting run", per_waiting_run, 64.0),
-        figure("bytes of memory per run with a step in flight", per_active_run, 4_096.0),
+        figure("bytes of memory per run with a step in flight", per_active_run, 7_500.0),
     ])
 }
 

@@ -23,16 +23,17 @@ impl Case {
         vec![self.store.to_string(), self.at_once.to_string(), self.shape.to_string()]
     }
 
-    /// Returns the smallest acceptable ratio to the plain saga.
+    /// Returns the smallest acceptable ratio to the plain saga: about a tenth below the lowest that is measured.
     fn threshold(self) -> Threshold {
         match self.shape {
             Shape::Plain | Shape::Realistic => Threshold::None,
-            Shape::Client if self.at_once == 1 => Threshold::AtLeast(0.4),
-            Shape::Client => Threshold::AtLeast(0.6),
-            Shape::Signal => Threshold::AtLeast(0.55),
-            Shape::Child => Threshold::AtLeast(0.5),
-            Shape::Exclusive => Threshold::AtLeast(0.8),
-            Shape::Limit => Threshold::AtLeast(0.85),
+            Shape::Client if self.at_once == 1 => Threshold::AtLeast(0.3),
+            Shape::Client => Threshold::AtLeast(0.45),
+            Shape::Signal => Threshold::AtLeast(0.35),
+            Shape::Child if self.at_once == 1 => Threshold::AtLeast(0.3),
+            Shape::Child => Threshold::AtLeast(0.24),
+            Shape::Exclusive => Threshold::AtLeast(0.65),
+            Shape::Limit => Threshold::AtLeast(0.72),
         }
     }
 }

@@ -121,7 +121,14 @@ pub(super) async fn measure(options: &Options, cases: &[Case]) -> Result<Report>
         for (&(case, peer), rounds) in &results.measured {
             let ratio = peer.and(results.measured.get(&(case, None))).map(|ours| ratio(ours, rounds));
             let summary = Summary::of(rounds);
-            figures.push(Figure { case, delay_ms: delay, peer, summary, ratio, threshold: delay.threshold() });
+            figures.push(Figure {
+                case,
+                delay_ms: delay,
+                peer,
+                summary,
+                ratio,
+                threshold: delay.threshold(case.at_once),
+            });
         }
         has_failed |= !results.failed.is_empty();
         notes.extend(results.failed.into_values());

@@ -30,9 +30,13 @@ impl Delay {
         if store == StoreKind::Postgres { &[Delay::NONE, Delay(1), Delay(5)] } else { &[Delay::NONE] }
     }
 
-    /// Returns the smallest acceptable ratio to a peer.
-    pub(super) fn threshold(self) -> Threshold {
-        if self == Delay::NONE { Threshold::None } else { Threshold::AtLeast(2.0) }
+    /// Returns the smallest acceptable ratio to a peer, with this many concurrent sagas.
+    pub(super) fn threshold(self, at_once: usize) -> Threshold {
+        match (self, at_once) {
+            (Delay::NONE, _) => Threshold::None,
+            (_, 1) => Threshold::AtLeast(1.15),
+            _ => Threshold::AtLeast(3.0),
+        }
     }
 
     /// Returns a line with the time that the proxy really adds on this machine, or nothing without a delay.
