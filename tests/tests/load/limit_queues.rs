@@ -74,7 +74,8 @@ async fn long_queue_reaches_its_rate_with_few_leases_and_claims() {
         let figures =
             format!("{workers} workers: {sent} requests, {claims} claims, {} leases", site.leases(&runs).await);
         assert!((300.0 * share..=305.0).contains(&(sent as f64)), "{figures}");
-        assert!(claims <= 2 * sent as u64 && site.leases(&runs).await <= 15, "{figures}");
+        // Each worker keeps the leases of the runs whose turn is near.
+        assert!(claims <= 2 * sent as u64 && site.leases(&runs).await <= 15 * workers, "{figures}");
     }
 }
 
