@@ -314,11 +314,7 @@ impl Backend for PgBackend {
                     .run(&backlog)
             });
             let claimed = if has_limits { dedicated.transact(work).await } else { dedicated.perform(work).await };
-            let claimed = claimed.map_err(Fault::into_store_error)?;
-            if let Some(notifier) = &self.notifier {
-                notifier.claimed(&claimed.runs);
-            }
-            Ok(claimed)
+            claimed.map_err(Fault::into_store_error)
         })
     }
 
@@ -337,6 +333,9 @@ impl Backend for PgBackend {
     }
 
     fn commit(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
+        if let Some(notifier) = &self.notifier {
+            notifier.record_starts(&operations);
+        }
         Box::pin(self.writer.perform(operations.into_iter().map(Arc::new).collect()))
     }
 

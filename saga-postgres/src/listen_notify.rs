@@ -9,10 +9,11 @@ use crate::servers::{Primary, Servers};
 use crate::session::Session;
 use crate::statements::Statement;
 use saga_model::run::RunId;
-use saga_store::{Claimed, RunUpdates, Wakeups};
+use saga_store::backend::Operation;
+use saga_store::{RunUpdates, Wakeups};
 use sqlx::postgres::{PgListener, PgNotification, PgPoolOptions};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -118,7 +119,7 @@ impl Notifier {
         if runs.is_empty() {
             return;
         }
-        let awaited = self.local.notify_updated(runs, SystemTime::now());
+        let awaited = self.local.notify_updated(runs, Instant::now().into_std());
         if !awaited.is_empty() {
             let pending = &mut locked(&self.pending).runs;
             // Keep one run more than the limit, which marks the overflow.
@@ -128,8 +129,8 @@ impl Notifier {
         }
     }
 
-    pub(crate) fn claimed(&self, claimed: &[Claimed]) {
-        self.local.claimed(claimed, SystemTime::now());
+    pub(crate) fn record_starts(&self, operations: &[Operation]) {
+        self.local.record_starts(operations, Instant::now().into_std());
     }
 
     pub(crate) fn updates(&self) -> RunUpdates {

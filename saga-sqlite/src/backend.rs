@@ -129,12 +129,11 @@ impl Backend for SqliteBackend {
         let steady = self.clock.steady();
         let takeover = Arc::clone(&self.takeover);
         let backlog = self.backlog.clone();
-        let claimed = self.write(Priority::Normal, move |connection, now| {
+        self.write(Priority::Normal, move |connection, now| {
             let lease_time = jumps.judged(now, steady, claim.lease);
             let dead = takeover.dead_leases(connection, &claim, now)?;
             claim::claim(connection, &backlog, &claim, dead, now, lease_time)
-        });
-        Box::pin(async move { claimed.await.inspect(|claimed| self.updates.claimed(claimed)) })
+        })
     }
 
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
@@ -143,6 +142,7 @@ impl Backend for SqliteBackend {
     }
 
     fn commit(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
+        self.updates.record_starts(&operations);
         Box::pin(async move {
             // Keep a reference until the job is done, so that this task frees the operations, not the writer thread.
             let operations = Arc::new(operations);

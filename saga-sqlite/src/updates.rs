@@ -7,12 +7,13 @@
 use crate::options::{Location, with_suffix};
 use notify::{RecommendedWatcher, RecursiveMode, Watcher};
 use saga_model::run::RunId;
-use saga_store::{Claimed, RunUpdates, Wakeups};
+use saga_store::backend::Operation;
+use saga_store::{RunUpdates, Wakeups};
 use std::fs::OpenOptions;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Arc, OnceLock};
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant};
 
 /// The pause after each notification. Those that arrive during it are coalesced.
 const PAUSE: Duration = Duration::from_millis(1);
@@ -38,7 +39,7 @@ impl SharedUpdates {
         if runs.is_empty() {
             return;
         }
-        let awaited = self.local.notify_updated(runs, SystemTime::now());
+        let awaited = self.local.notify_updated(runs, Instant::now());
         if !awaited.is_empty()
             && let Some(news) = &self.news
         {
@@ -46,8 +47,8 @@ impl SharedUpdates {
         }
     }
 
-    pub(crate) fn claimed(&self, claimed: &[Claimed]) {
-        self.local.claimed(claimed, SystemTime::now());
+    pub(crate) fn record_starts(&self, operations: &[Operation]) {
+        self.local.record_starts(operations, Instant::now());
     }
 
     /// Returns the channel, unless the file cannot be watched.

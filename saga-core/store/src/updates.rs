@@ -1,11 +1,11 @@
 //! Notifications that wake clients who wait for a run. They are hints, and affect only latency.
 
 use super::writes::{Append, InboxKind, Write};
-use crate::Claimed;
+use crate::backend::Operation;
 use saga_model::run::RunId;
-use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, SystemTime};
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 use tokio::sync::{broadcast, watch};
 
 /// The number of notifications buffered per listener. After an overflow, a listener treats every run as changed.
@@ -118,18 +118,12 @@ pub struct Wakeups {
     /// The channel for waiting clients.
     pub updates: RunUpdates,
     due: watch::Sender<()>,
-    /// The young runs that this process has claimed, and that another process may therefore have started.
-    claimed: Mutex<BTreeSet<RunId>>,
+    /// The runs that this process has started within [`YOUNG`], oldest first.
+    young: Mutex<VecDeque<(Instant, RunId)>>,
 }
 
 /// The age up to which a run is young.
 const YOUNG: Duration = Duration::from_millis(100);
-
-/// Returns whether the run is young, according to the timestamp in its ID.
-fn is_young(run: RunId, now: SystemTime) -> bool {
-    let Some((seconds, nanos)) = run.0.get_timestamp().map(|started| started.to_unix()) else { return false };
-    now.duration_since(SystemTime::UNIX_EPOCH + Duration::new(seconds, nanos)).is_ok_and(|age| age < YOUNG)
-}
 
 impl Wakeups {
     /// Wakes this process's idle workers.
@@ -146,21 +140,27 @@ impl Wakeups {
         }
     }
 
-    /// Records the result of a claim.
-    pub fn claimed(&self, claimed: &[Claimed], now: SystemTime) {
-        let mut runs = self.claimed.lock().unwrap_or_else(PoisonError::into_inner);
-        // IDs sort by time, so the oldest run is the first.
-        while runs.first().is_some_and(|run| !is_young(*run, now)) {
-            runs.pop_first();
+    /// Records the runs that these operations start.
+    pub fn record_starts(&self, operations: &[Operation], now: Instant) {
+        for operation in operations {
+            if let Some(Write::Create(new)) = operation.as_write() {
+                self.young_runs(now).push_back((now, new.run));
+            }
         }
-        runs.extend(claimed.iter().map(|claimed| claimed.row.run).filter(|run| is_young(*run, now)));
     }
 
     /// Announces updated runs in this process, and returns those that another process may be waiting for.
-    pub fn notify_updated(&self, runs: &[RunId], now: SystemTime) -> Vec<RunId> {
+    pub fn notify_updated(&self, runs: &[RunId], now: Instant) -> Vec<RunId> {
         self.updates.tell(runs);
-        let claimed = self.claimed.lock().unwrap_or_else(PoisonError::into_inner);
-        runs.iter().copied().filter(|run| !is_young(*run, now) || claimed.contains(run)).collect()
+        let young = self.young_runs(now);
+        let is_young = |run: &RunId| young.iter().rev().any(|(_, started)| started == run);
+        runs.iter().copied().filter(|run| !is_young(run)).collect()
+    }
+
+    fn young_runs(&self, now: Instant) -> MutexGuard<'_, VecDeque<(Instant, RunId)>> {
+        let mut young = self.young.lock().unwrap_or_else(PoisonError::into_inner);
+        while young.pop_front_if(|(started, _)| *started + YOUNG <= now).is_some() {}
+        young
     }
 }
 
@@ -169,12 +169,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn run_is_young_only_just_after_the_time_in_its_id() {
-        let started = SystemTime::UNIX_EPOCH + Duration::from_secs(1_800_000_000);
-        let run = RunId(uuid::Builder::from_unix_timestamp_millis(1_800_000_000_000, &[0; 10]).into_uuid());
-        assert!(is_young(run, started + YOUNG / 2));
-        assert!(!is_young(run, started + YOUNG));
-        assert!(!is_young(run, started - YOUNG / 2), "its machine's clock is ahead");
-        assert!(!is_young(RunId(uuid::Uuid::new_v4()), started));
+    fn other_processes_hear_of_every_run_but_those_that_have_just_started_here() {
+        let (wakeups, started) = (Wakeups::default(), Instant::now());
+        // Like the ID of a child, or of a start with a key, these have no timestamp.
+        let [here, elsewhere] = [1, 2].map(|bits| RunId(uuid::Uuid::from_u128(bits)));
+        wakeups.young_runs(started).push_back((started, here));
+        assert_eq!(wakeups.notify_updated(&[here, elsewhere], started + YOUNG / 2), [elsewhere]);
+        assert_eq!(wakeups.notify_updated(&[here, elsewhere], started + YOUNG), [here, elsewhere]);
     }
 }
