@@ -17,6 +17,9 @@ pub(crate) const INSTRUMENTED: &str =
     "another attribute has rewritten this body, and `#[saga]` needs it as you wrote it\nhelp: put `#[saga(..)]` first";
 pub(crate) const ASYNC_BLOCK: &str =
     "an `async` block is not journaled\nhelp: await steps directly in the body, and put other work into a `#[step]`";
+pub(crate) const DUPLICATE_AS_SUCCESS: &str = "this test takes a duplicate for a success\n\
+     note: with `.or_duplicate()`, the outer `Result` is also `Ok` if another run has made the effect\n\
+     help: test the inner one: write `.await?.is_ok()`, or match on `Ok(Ok(_))` and `Ok(Err(_))`";
 pub(crate) const CALLED_BY_VALUE: &str =
     "the awaited function must be named by a plain path\nnote: the compiler reads its contract from that path";
 pub(crate) const SIGNAL_WITHOUT_TYPE: &str =

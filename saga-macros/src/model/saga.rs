@@ -211,6 +211,7 @@ impl SagaModel {
             }
             self.item.body = with_error_alias(self.item.body.clone(), &error);
         }
+        self.reject_duplicates_as_successes(errors);
         self.callable &= !instrumented && self.item.signature.asyncness.is_some();
     }
 

@@ -3,6 +3,7 @@
 mod expansions;
 mod forbidden;
 mod graphs;
+mod ignored_outputs;
 mod incomplete_items;
 mod keys;
 mod table;
