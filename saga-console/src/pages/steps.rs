@@ -29,7 +29,7 @@ fn colour(state: &str) -> &'static str {
         "unknown" => "review",
         "attempting" | "running as a child" => "running",
         "undone" | "undone by hand" => "cancelled",
-        "not applied" | "not sent" => "refused",
+        "not applied" | "not applied, skipped" | "not applied, duplicate" | "not sent" => "refused",
         _ => "completed",
     }
 }

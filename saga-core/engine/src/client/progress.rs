@@ -158,8 +158,11 @@ impl Client {
             status.retrying = run.map(Run::failing_calls).unwrap_or_default();
         }
         let omitted_steps = run.map_or(0, |run| run.steps().count()).saturating_sub(RunProgress::MAX_STEPS);
-        let steps = run.into_iter().flat_map(Run::steps).skip(omitted_steps);
-        let steps = steps.map(|(call, step)| step_view::without_payloads(call, step)).collect();
+        let mut steps = Vec::new();
+        if let Some(run) = run {
+            let shown = run.steps().skip(omitted_steps);
+            steps.extend(shown.map(|(call, step)| step_view::without_payloads(run, call, step)));
+        }
         let published_state = match run {
             Some(run) => self.published_state_of(run).await?,
             None => None,

@@ -39,27 +39,27 @@ pub struct StepView {
 /// Returns a view of each step of a run. If a step's contract is unknown, all of its payloads are masked.
 pub fn steps(run: &Run, definition: Option<&StoredDefinition>) -> Vec<StepView> {
     run.steps()
-        .map(|(call, step)| view(call, step, definition.and_then(|definition| definition.step(&step.step))))
+        .map(|(call, step)| view(run, call, step, definition.and_then(|definition| definition.step(&step.step))))
         .collect()
 }
 
-fn view(call: CallNumber, step: &StepState, promise: Option<&Promise>) -> StepView {
+fn view(run: &Run, call: CallNumber, step: &StepState, promise: Option<&Promise>) -> StepView {
     let shows = |name: &str| promise.is_some_and(|promise| promise.shows(name));
     StepView {
         inputs: inputs(&step.inputs, shows),
         output: step.output().map(|output| if shows("output") { output.text() } else { MASK.to_owned() }),
-        ..without_payloads(call, step)
+        ..without_payloads(run, call, step)
     }
 }
 
 /// Returns the view of a step without its inputs and output.
-pub(crate) fn without_payloads(call: CallNumber, step: &StepState) -> StepView {
+pub(crate) fn without_payloads(run: &Run, call: CallNumber, step: &StepState) -> StepView {
     let last = [&step.undo, &step.check, &step.forward].into_iter().find_map(|attempts| attempts.last.as_deref());
     StepView {
         call,
         step: step.step.clone(),
         child: step.child.map(|child| child.run),
-        state: state(step),
+        state: state(run, call, step),
         inputs: Vec::new(),
         output: None,
         attempts: (step.forward.started, step.check.started, step.undo.started),
@@ -79,10 +79,12 @@ pub fn inputs(payload: &Payload, shows: impl Fn(&str) -> bool) -> Vec<(String, S
     members.into_iter().map(|(name, value)| shown(name, value)).collect()
 }
 
-fn state(step: &StepState) -> &'static str {
+fn state(run: &Run, call: CallNumber, step: &StepState) -> &'static str {
     match &step.status {
         _ if step.undone == Some(By::Person) => "undone by hand",
         _ if step.undone.is_some() => "undone",
+        StepStatus::Failed { .. } if run.is_skipped(call) => "not applied, skipped",
+        StepStatus::Failed { .. } if run.duplicate_of(call).is_some() => "not applied, duplicate",
         StepStatus::Failed { .. } => "not applied",
         StepStatus::Done { .. } if step.consumed_by.is_some() => "applied, consumed",
         StepStatus::Done { .. } if step.kept => "applied, kept",
