@@ -84,7 +84,7 @@ fn describe_deadlock(stall: &KeyStall) -> String {
     for (wait, next) in waits.zip(following) {
         links.push(format!("{} until run {} has finished", describe(wait), next.run));
     }
-    format!("deadlock: {}", links.join("; "))
+    format!("deadlock: {}. Compensate only one waiting run: the others then continue by themselves", links.join("; "))
 }
 
 fn describe(KeyWait { run, name, digest, holder }: &KeyWait) -> String {
