@@ -2,7 +2,7 @@
 
 use book_snippets::{Act, Gateway, GatewayError, run_scripted};
 use std::error::Error;
-use typed_sagas::{Done, Duplicate, RunId, Saga, StepCx, StepError, StepOutput, UndoCx, decide::State, saga, step};
+use typed_sagas::{Done, RunId, Saga, StepCx, StepError, StepOutput, UndoCx, decide::State, saga, step};
 
 // ANCHOR: once
 #[step(compensable(undo = refund), idempotent(key), once(payment = invoice))]
@@ -17,6 +17,8 @@ pub async fn debit(cx: &StepCx<Gateway>, invoice: &str) -> Result<u64, GatewayEr
 // ANCHOR_END: once
 
 // ANCHOR: duplicate
+use typed_sagas::Duplicate;
+
 #[saga(version = 1, owner = "billing")]
 pub async fn collect(cx: &mut Saga, invoices: Vec<String>) -> Result<Vec<RunId>, StepError<GatewayError>> {
     let mut paid_earlier = Vec::new();

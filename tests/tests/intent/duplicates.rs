@@ -4,7 +4,7 @@ use super::steps::{charge, offers, pay};
 use crate::fixtures::{Act, FakeRemote, RemoteError};
 use crate::harness::{Failed, Go, Harness, assert_done, let_workers_run, outcome, to_refusal};
 use saga_core::journal::{Action, Decision};
-use saga_core::operator::Role;
+use saga_core::operator::{ReviewView, Role};
 use saga_core::simulate::explore;
 use saga_core::testing::{BodyOutcome, body};
 use saga_core::time::{minutes, seconds};
@@ -134,6 +134,40 @@ async fn a_payroll_that_is_uploaded_again_pays_only_the_missed_person() {
     assert_eq!(outcome!(engine.start(payroll(200)).await.unwrap()), RunOutcome::Completed(1));
     assert_eq!(harness.remote.count("salary"), 200);
     assert_eq!(harness.all_reviews().await, []);
+}
+
+/// Starts a payroll of five whose third salary is refused, and returns its review.
+async fn refused_salary(harness: &Harness, engine: &Engine<FakeRemote>) -> ReviewView {
+    harness.remote.script("salary", &[Act::Apply, Act::Apply, Act::Refuse]);
+    harness.review(engine.start(payroll(5)).await.unwrap().id()).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_payroll_that_handles_duplicates_can_skip_a_salary_and_pay_it_later() {
+    let harness = Harness::new();
+    let engine = worker(&harness).await;
+    let review = refused_salary(&harness, &engine).await;
+    assert_done(harness.anna().skip(review.run, review.review, "closed", None).await.unwrap());
+    let_workers_run().await;
+    let again = engine.start(payroll(5)).await.unwrap();
+    assert_eq!(outcome!(again), RunOutcome::Completed(1));
+    assert_eq!((harness.remote.made("salary"), harness.all_reviews().await.len()), (5, 1));
+
+    let state = async |run, call: usize| harness.anna().run(run, true).await.unwrap().steps[call].view.state;
+    assert_eq!(state(review.run, 2).await, "not applied, skipped");
+    assert_eq!(state(again.id(), 0).await, "not applied, duplicate");
+}
+
+#[tokio::test(start_paused = true)]
+async fn salaries_that_an_abandoned_payroll_has_paid_need_no_decision() {
+    let harness = Harness::new();
+    let engine = worker(&harness).await;
+    let review = refused_salary(&harness, &engine).await;
+    let root = harness.person("root", Role::Admin);
+    assert_done(root.decide(review.run, review.review, Decision::Abandon, "a wrong list", None).await.unwrap());
+    let_workers_run().await;
+    assert_eq!(outcome!(engine.start(payroll(2)).await.unwrap()), RunOutcome::Completed(0));
+    assert_eq!((harness.remote.made("salary"), harness.all_reviews().await.len()), (2, 1));
 }
 
 #[tokio::test(start_paused = true)]

@@ -38,19 +38,26 @@ impl HolderRun<'_> {
     /// Returns whether a lost race or a failed `undo_on_error!` block may still undo the call, as it can after a pivot.
     pub(super) fn can_withdraw(self, call: CallNumber) -> bool {
         let HolderRun::Loaded(other, definition) = self else { return false };
-        let lacks_undo = other.step(call).is_some_and(|step| step.pivot) || is_no_undo(other, definition, call);
-        other.ended().is_none() && definition.is_none_or(Definition::has_races) && !lacks_undo
+        other.ended().is_none() && definition.is_none_or(Definition::has_races) && !lacks_undo(other, definition, call)
     }
 
     /// Returns whether the call's effect is known to exist now.
     pub(super) fn is_confirmed(self, call: CallNumber) -> bool {
         match self {
-            // The operator who has abandoned a run may have reversed its effects by hand.
-            HolderRun::Loaded(other, _) => other.stands(call) && !matches!(other.ended(), Some(End::Abandoned { .. })),
+            HolderRun::Loaded(other, definition) => {
+                // The operator who has abandoned a run takes over its undos.
+                let is_abandoned = matches!(other.ended(), Some(End::Abandoned { .. }));
+                let may_be_undone_by_hand = is_abandoned && !lacks_undo(other, definition, call);
+                other.stands(call) && !may_be_undone_by_hand
+            }
             // A run was abandoned before its payment succeeded, and then purged. Its claim looks like any other.
             HolderRun::Unreadable { .. } | HolderRun::Purged => false,
         }
     }
+}
+
+fn lacks_undo(run: &Run, definition: Option<&Definition>, call: CallNumber) -> bool {
+    run.step(call).is_some_and(|step| step.pivot) || is_no_undo(run, definition, call)
 }
 
 fn is_no_undo(run: &Run, definition: Option<&Definition>, call: CallNumber) -> bool {
