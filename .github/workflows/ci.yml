@@ -33,7 +33,7 @@ jobs:
         # A test in xtask checks that each stage of the default check is listed once.
         include:
           - name: lints
-            stages: format,dependencies,default features,book
+            stages: format,dependencies,book
           - name: tests
             stages: build,tests,doctests,example
           - name: earlier releases

@@ -69,6 +69,10 @@ async fn an_operator_can_use_every_page_in_a_browser() {
     for (width, dark) in [(1280, false), (390, true)] {
         browser.set_viewport(width, HEIGHT, dark).await;
         for (index, (name, path)) in pages.iter().enumerate() {
+            // A short test opens each page in only one of the two layouts.
+            if is_short && index % 2 != usize::from(dark) {
+                continue;
+            }
             browser.open(path).await;
             match *name {
                 "review" => browser.click("#compensate > summary").await,
@@ -77,10 +81,7 @@ async fn an_operator_can_use_every_page_in_a_browser() {
                 _ => {}
             }
             browser.assert_usable(path).await;
-            // axe-core takes most of the time, so a short test runs it on each page in only one of the two layouts.
-            if !is_short || index % 2 == usize::from(dark) {
-                browser.assert_accessible(path).await;
-            }
+            browser.assert_accessible(path).await;
             browser.take_screenshot(name, width, dark).await;
         }
     }

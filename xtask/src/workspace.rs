@@ -46,7 +46,7 @@ pub(crate) struct Workspace {
     /// Whether to compile incrementally. That slows the first build, so it is enabled only for the checks that
     /// developers run after each edit.
     pub(crate) incremental: bool,
-    /// Whether the check has to fit into the time limit of CI: see [`SHORT`].
+    /// Whether the check has to fit into the time limit of CI: see [`SHORT`], and nextest's profile `short`.
     pub(crate) is_short: bool,
 }
 

@@ -38,9 +38,12 @@ fn correct_steps_pass_in_every_style() {
 }
 
 /// Asserts that each style has a finding that contains one of the `expected` texts, and that the finding replays.
+/// A short test plays only the styles of the [`SAMPLE`].
 #[track_caller]
 fn assert_found(styles: &[Style], mistake: Mistake, expected: &[&str]) {
-    let misses = styles.iter().filter_map(|style| match simulate(*style, mistake).run() {
+    let played = Vec::from_iter(styles.iter().filter(|style| !is_short() || SAMPLE.contains(style)));
+    assert!(!played.is_empty(), "the sample has none of {styles:?}");
+    let misses = played.into_iter().filter_map(|style| match simulate(*style, mistake).run() {
         Ok(_) => Some(format!("{style:?}: not found\n")),
         Err(finding) if !expected.iter().any(|text| finding.fault.contains(text)) => {
             Some(format!("{style:?}: {}\n", finding.fault))

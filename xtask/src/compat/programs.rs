@@ -17,6 +17,19 @@ use std::process::{Command, Stdio};
 /// The heading of the settings to which the filter is added.
 const PROFILE: &str = "[profile.default]\n";
 
+/// Settings that start the tests that wait for 30 to 60 seconds first, so that they do not run alone at the end.
+const WAITING_TESTS_FIRST: &str = "
+[[profile.default.overrides]]
+filter = '''
+package(stored-ce32de8)
+| test(versions::a_changed_output_type_sets_the_run_aside)
+| test(bad_input::what_would_not_survive_the_journal)
+| test(webhook_receiving::money_after_its_undo)
+| test(outage::outage_sends_one_notice)
+'''
+priority = 100
+";
+
 /// What the compiler reported. Cargo repeats it for targets that are already built.
 pub(super) struct Build {
     /// The warnings, in rustc's JSON format.
@@ -70,8 +83,8 @@ pub(super) fn test(workspace: &Workspace, exceptions: &Exceptions) -> Result<Cou
     let config = overlay::folder(workspace).join("nextest.toml");
     let profile = format!("{PROFILE}default-filter = '''{}'''\n", filter(list, exceptions, workspace.is_short));
     let settings = read(&workspace.root.join(FOLDER).join(".config/nextest.toml"))?;
-    write(&config, &settings.replacen(PROFILE, &profile, 1))?;
-    let mut command = cargo(workspace, &["nextest", "run", "--test-threads", &test_threads()])?;
+    write(&config, &(settings.replacen(PROFILE, &profile, 1) + WAITING_TESTS_FIRST))?;
+    let mut command = cargo(workspace, &["nextest", "run", "--test-threads", &test_threads(workspace)])?;
     command.arg("--config-file").arg(config);
     run_nextest(&overlay::folder(workspace), command)
 }

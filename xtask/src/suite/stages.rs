@@ -16,7 +16,7 @@ use std::process::{Command, Stdio};
 
 /// The stages of CI.
 pub(super) const DEFAULT: &[Stage] =
-    &[FORMAT, DEPENDENCIES, BUILD, TESTS, DEFAULT_FEATURES, PUBLIC_ITEMS, COMPAT, DOCTESTS, EXAMPLE, BOOK, TUTORIAL];
+    &[FORMAT, DEPENDENCIES, BUILD, TESTS, PUBLIC_ITEMS, COMPAT, DOCTESTS, EXAMPLE, BOOK, TUTORIAL];
 
 /// Stages that take long, or that rebuild the library with other features or flags.
 pub(super) const FULL_ONLY: &[Stage] = &[
@@ -29,6 +29,7 @@ pub(super) const FULL_ONLY: &[Stage] = &[
     UPGRADE,
     WITHOUT_TLS,
     INTEGRATIONS,
+    DEFAULT_FEATURES,
     EACH_FEATURE,
     NEIGHBOURS,
     WORKFLOW,

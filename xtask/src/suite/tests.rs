@@ -59,7 +59,7 @@ pub(super) fn programs(workspace: &Workspace) -> Vec<Tool> {
 
 pub(super) fn all(workspace: &Workspace) -> Result<Count, Failed> {
     let mut command = nextest_with_servers(workspace)?;
-    command.arg("--all-features").args(workspace.selected());
+    command.args(["--all-features", "--profile", profile(workspace)]).args(workspace.selected());
     let unavailable = SERVER_TESTS.iter().filter(|(server, _)| server.find().is_err()).map(|(_, tests)| *tests);
     let unavailable = Vec::from_iter(unavailable).join(" | ");
     let mut skipped = 0;
@@ -72,10 +72,15 @@ pub(super) fn all(workspace: &Workspace) -> Result<Count, Failed> {
     require_at_least(workspace, MIN_TESTS, count)
 }
 
+/// Returns the name of a profile in `.config/nextest.toml`.
+fn profile(workspace: &Workspace) -> &'static str {
+    if workspace.is_short { "short" } else { "default" }
+}
+
 fn count_tests(workspace: &Workspace, filter: &str) -> Result<u64> {
     let mut list =
         cargo_with_shared_build(workspace, &["nextest", "list", "--message-format", "oneline", "-E", filter])?;
-    list.arg("--all-features").args(workspace.selected()).stderr(Stdio::inherit());
+    list.args(["--all-features", "--profile", profile(workspace)]).args(workspace.selected()).stderr(Stdio::inherit());
     match list.output() {
         Ok(output) if output.status.success() => Ok(String::from_utf8_lossy(&output.stdout).lines().count() as u64),
         Ok(output) => Err(format!("`cargo nextest list` ended with {}", output.status)),
@@ -88,7 +93,7 @@ fn count_tests(workspace: &Workspace, filter: &str) -> Result<u64> {
 pub(super) fn quick(workspace: &Workspace) -> Result<Count, Failed> {
     let mut command = workspace.cargo(&["test", "--tests", "--all-features", "--no-fail-fast", "--quiet"]);
     let packages = workspace.default_members.iter().filter(|name| *name != "saga-tests");
-    command.args(packages.flat_map(|name| ["-p", name])).args(["--", "--test-threads", &test_threads()]);
+    command.args(packages.flat_map(|name| ["-p", name])).args(["--", "--test-threads", &test_threads(workspace)]);
     for module in LARGEST_SIMULATIONS {
         command.args(["--skip", module]);
     }
@@ -190,7 +195,7 @@ fn require_at_least(workspace: &Workspace, minimum: u64, count: Count) -> Result
 }
 
 fn nextest(workspace: &Workspace) -> Result<Command> {
-    cargo_with_shared_build(workspace, &["nextest", "run", "--test-threads", &test_threads()])
+    cargo_with_shared_build(workspace, &["nextest", "run", "--test-threads", &test_threads(workspace)])
 }
 
 /// Like [`nextest`], but the fault tests and the crash tests share their database servers. Incremental checks do not
