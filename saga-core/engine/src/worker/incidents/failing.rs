@@ -32,12 +32,7 @@ async fn start_incident(shared: &Shared, failing: FailingStep, code: Option<Stri
     let FailingStep { saga, step, phase, owner } = failing;
     let cause = IncidentCause::KeepsFailing { saga: saga.to_owned(), step: step.to_owned(), phase };
     let new = Record::new(cause, code.clone(), owner.to_owned(), shared.clock.now());
-    let start = |state: &mut Option<Record>| {
-        let is_new = state.is_none();
-        state.get_or_insert_with(|| new.clone()).confirm();
-        is_new
-    };
-    if new.register(shared.incidents.registers()).update(start).await? {
+    if new.start_or_confirm(shared.incidents.registers()).await? {
         warn!(saga, step, phase = phase.name(), code, owner, "a step keeps failing: the engine goes on retrying it");
         terminal::print_failing_step(saga, step);
     }

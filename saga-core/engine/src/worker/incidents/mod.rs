@@ -211,7 +211,8 @@ impl<'a> Incidents<'a> {
             let Some(Trigger { code, owner, at }) = outage.and_then(|outage| outage.failure(now).cloned()) else {
                 continue;
             };
-            self.confirm(Record::new(IncidentCause::Breaker { name: name.clone() }, code, owner, at)).await?;
+            let new = Record::new(IncidentCause::Breaker { name: name.clone() }, code, owner, at);
+            new.start_or_confirm(self.registers).await?;
         }
         Ok(names)
     }
@@ -224,14 +225,9 @@ impl<'a> Incidents<'a> {
         causes.extend(change.map(|_| IncidentCause::ServerChange));
         for cause in &causes {
             let new = Record::new(cause.clone(), None, rules::OPERATORS.to_owned(), self.shared.clock.now());
-            self.confirm(new).await?;
+            new.start_or_confirm(self.registers).await?;
         }
         Ok(causes)
-    }
-
-    /// Records that a cause exists, and starts its incident as `new` unless it has one.
-    async fn confirm(&self, new: Record) -> Result<(), StoreError> {
-        new.register(self.registers).update(|state| state.get_or_insert_with(|| new.clone()).confirm()).await
     }
 
     /// Applies a count, and sends the notice that is then due. `progress` is that of the record before the count.

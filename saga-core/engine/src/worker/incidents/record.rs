@@ -10,7 +10,7 @@ use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::registers::Register;
 use saga_store::registers::families::INCIDENT;
-use saga_store::{Notice, RegisterStore, rules};
+use saga_store::{Notice, RegisterStore, StoreError, rules};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -136,8 +136,20 @@ impl Record {
         Payload::from_bytes(serde_json::to_vec(&(&self.cause, details)).unwrap_or_default()).digest()
     }
 
+    /// Stores this record as a new incident, or confirms the one that its cause has. Returns whether it is new.
+    pub(super) async fn start_or_confirm(&self, registers: &dyn RegisterStore) -> Result<bool, StoreError> {
+        let change = |state: &mut Option<Record>| {
+            let is_new = state.is_none();
+            let record = state.get_or_insert_with(|| self.clone());
+            record.confirm();
+            record.stalled_queue.clone_from(&self.stalled_queue);
+            is_new
+        };
+        self.register(registers).update(change).await
+    }
+
     /// Records that the cause exists.
-    pub(super) fn confirm(&mut self) {
+    fn confirm(&mut self) {
         self.cleared = None;
         if std::mem::take(&mut self.is_ending) {
             self.attempts = 0;

@@ -15,15 +15,10 @@ use saga_store::registers::RegisterPage;
 pub(crate) async fn store_stalls(shared: &Shared, stalls: Vec<Stall>) {
     for Stall { queue, run } in stalls {
         let limit = queue.limit.as_str();
-        let new = Record::new(IncidentCause::Limit { name: limit.to_owned() }, None, run.owner, shared.clock.now());
-        let start = |state: &mut Option<Record>| {
-            let is_new = state.is_none();
-            let record = state.get_or_insert_with(|| new.clone());
-            record.confirm();
-            record.stalled_queue = Some(queue.clone());
-            is_new
-        };
-        match new.register(shared.incidents.registers()).update(start).await {
+        let cause = IncidentCause::Limit { name: limit.to_owned() };
+        let mut new = Record::new(cause, None, run.owner, shared.clock.now());
+        new.stalled_queue = Some(queue.clone());
+        match new.start_or_confirm(shared.incidents.registers()).await {
             Ok(true) => warn!(limit, "the queue at a limit has not moved for an hour: its runs go on waiting"),
             Ok(false) => {}
             Err(error) => warn!(limit, %error, "could not record that a queue stands still; the worker tries again"),
