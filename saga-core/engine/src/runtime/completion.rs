@@ -225,7 +225,10 @@ impl CompletionWaiters {
     }
 
     async fn poll(self: Arc<Self>, store: Arc<dyn Store>, mut runs: Vec<RunId>) -> Result<(), StoreError> {
-        let announced_ends = self.read_announced(&*store, &runs).await;
+        // An announced run has most likely ended, so its result is read without asking first.
+        let mut announced = runs.clone();
+        self.with(|awaited| announced.retain(|run| awaited.take_announcement(*run)));
+        let announced_ends = self.deliver_results(&*store, announced).await;
         runs.retain(|run| !announced_ends.contains(run));
         let ended = if runs.is_empty() { Vec::new() } else { store.ended(runs.clone()).await? };
         self.with(|awaited| {
@@ -234,28 +237,22 @@ impl CompletionWaiters {
                 awaited.runs.entry(run).and_modify(|subscription| subscription.awaits_check = false);
             }
         });
-        if ended.is_empty() {
-            return Ok(());
-        }
-        // If this read fails, each waiter reads its own result, and reports its own error.
-        let stored = store.last_entries(ended.clone()).await.unwrap_or_default().into_iter();
-        let mut stored: RunMap<_> = stored.map(|(run, entry, error)| (run, Ending::Stored(entry, error))).collect();
-        for run in ended {
-            self.ended(run, stored.remove(&run));
+        let delivered = self.deliver_results(&*store, ended.clone()).await;
+        // The other waiters read their own results, and report their own errors.
+        for run in ended.into_iter().filter(|run| !delivered.contains(run)) {
+            self.ended(run, None);
         }
         Ok(())
     }
 
-    /// Reads the results of the announced runs without asking first whether they have ended. Returns those that have.
-    async fn read_announced(&self, store: &dyn Store, runs: &[RunId]) -> HashSet<RunId> {
-        let mut announced = runs.to_vec();
-        self.with(|awaited| announced.retain(|run| awaited.take_announcement(*run)));
+    /// Reads the last entries of the runs, and wakes the waiters of those that have ended. Returns these runs, or none
+    /// if the read fails.
+    async fn deliver_results(&self, store: &dyn Store, runs: Vec<RunId>) -> HashSet<RunId> {
         let mut ended = HashSet::new();
-        if announced.is_empty() {
+        if runs.is_empty() {
             return ended;
         }
-        // If this read fails, the runs are polled like any others.
-        for (run, entry, error) in store.last_entries(announced).await.unwrap_or_default() {
+        for (run, entry, error) in store.last_entries(runs).await.unwrap_or_default() {
             if entry.kind == "ended" {
                 self.ended(run, Some(Ending::Stored(entry, error)));
                 ended.insert(run);
