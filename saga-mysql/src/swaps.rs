@@ -2,6 +2,8 @@
 //!
 //! When a backlog joins the queue of a limit, a transaction for each swap would take all the connections that commits
 //! need. Each *group* takes the swaps that arrived during the previous one, so a single swap is not delayed.
+//!
+//! This crate uses only the public API for stores, which does not include the queue of the other SQL stores.
 
 use crate::connection::{Fault, Pipeline, Sessions, Sql, WorkKind, sql, work};
 use crate::statements::Tx;
