@@ -1,7 +1,9 @@
 //! Correct sagas that combine several features. They detect their mutants only in an exploration with `.everything()`.
 #![allow(missing_docs, unreachable_pub, reason = "the names and attributes of these items describe them")]
 
-use crate::sagas::{Decision, SagaError, ServiceError, announce, board, pack, payment, publish, reserve};
+use crate::sagas::{
+    Decision, SagaError, ServiceError, announce, apply, board, pack, payment, publish, reserve, take_back,
+};
 use saga_core::simulate::World;
 use saga_core::time::{days, hours, minutes};
 use saga_core::{Breaker, Limit, Saga, StepCx, child, first, join, saga, signal, sleep, start_detached, step, undo};
@@ -52,6 +54,21 @@ pub async fn exchange_rate(_cx: &StepCx<World>) -> Result<u64, ServiceError> {
 pub async fn converted(cx: &mut Saga) -> Result<u64, SagaError> {
     sleep(cx, minutes(10)).await;
     Ok(*exchange_rate(cx).await?)
+}
+
+/// A simulated long outage outlasts this `max_wait`.
+const COURIER: Breaker = Breaker::named("courier").failure_threshold(1).max_wait(hours(1));
+
+#[step(compensable(undo = take_back), idempotent(key), breaker = COURIER)]
+pub async fn book_courier(cx: &StepCx<World>) -> Result<u64, ServiceError> {
+    apply(cx)
+}
+
+/// A long outage opens a review, which the run closes under `Defaults::V1` when the service is back.
+#[saga(version = 1, owner = "shop")]
+pub async fn pickup(cx: &mut Saga) -> Result<(), SagaError> {
+    book_courier(cx).await?;
+    Ok(())
 }
 
 #[step(irreversible, not_idempotent, unknown = review, retry(max_attempts = 2, initial_interval = "20s"))]

@@ -3,7 +3,8 @@
 
 use crate::sagas::{SagaError, ServiceError, announce, apply, board, pay, remember, reserve, take_back};
 use saga_core::simulate::World;
-use saga_core::{Done, Saga, StepCx, join, saga, start_detached, step, undo};
+use saga_core::time::days;
+use saga_core::{Done, Saga, StepCx, join, saga, sleep, start_detached, step, undo};
 
 #[step(compensable(undo = untrack), idempotent(key), retriable)]
 pub async fn track(cx: &StepCx<World>, _parcel: Done<announce>) -> Result<u64, ServiceError> {
@@ -94,6 +95,15 @@ pub async fn bill(cx: &mut Saga) -> Result<(), SagaError> {
 #[saga(version = 1, owner = "shop")]
 pub async fn refunded(cx: &mut Saga) -> Result<(), SagaError> {
     charge(cx).await?;
+    Err(SagaError::Declined)
+}
+
+/// A competitor waits for the claim until it opens a review, and the holder is refunded only after that.
+#[saga(version = 1, owner = "shop")]
+pub async fn late_refund(cx: &mut Saga) -> Result<(), SagaError> {
+    if charge(cx).or_duplicate().await?.is_ok() {
+        sleep(cx, days(1)).await;
+    }
     Err(SagaError::Declined)
 }
 

@@ -16,10 +16,10 @@ mod restored;
 mod sagas;
 
 use combined::{
-    converted, deposit, deposits, expiring, payout, prepaid, queued, released, throttled, timed_payout, v1,
+    converted, deposit, deposits, expiring, payout, pickup, prepaid, queued, released, throttled, timed_payout, v1,
 };
 use declared::wrapped::{undone_too_late, unpaid};
-use declared::{bill, bills, forgetful, mailed_bill, order, refunded, reminders, tracked, unshipped};
+use declared::{bill, bills, forgetful, late_refund, mailed_bill, order, refunded, reminders, tracked, unshipped};
 use deployed::{has_right_amounts, new, old};
 use failing::{checkout, cluster, database, queue, tenant, wire};
 use key_forms::{reformatted, returned};
@@ -30,7 +30,7 @@ use restored::{
     either, fallback, first_time_only, parked, postponed, second_chance, send_after, send_and_wait, sold_out,
 };
 use saga_core::simulate::{Counterexample, End, Explore, Summary, World, explore};
-use saga_core::{CallNumber, KeyForm, RunsOn};
+use saga_core::{CallNumber, Defaults, KeyForm, RunsOn};
 use sagas::{
     Decision, approval, held, moved, pair, past_pivot, payment, race, trip, twice, undone, waiting, waiting_payment,
 };
@@ -60,6 +60,7 @@ const EXPLORATIONS: &[Exploration] = &[
     ("throttled", || explore(throttled).environment(World::clone).everything().faults(0).run()),
     ("queued", || explore(queued).environment(World::clone).everything().faults(0).run()),
     ("converted", || explore(converted).environment(World::clone).everything().faults(0).run()),
+    ("pickup", || explore(pickup).environment(World::clone).defaults(Defaults::V1).everything().faults(0).run()),
     ("payout", || explore(payout).environment(World::clone).everything().run()),
     ("timed_payout", || explore(timed_payout).environment(World::clone).signal(Decision(true)).events(0).run()),
     ("released", || explore(released).environment(World::clone).signal(Decision(true)).everything().faults(0).run()),
@@ -98,6 +99,7 @@ const EXPLORATIONS: &[Exploration] = &[
     ("reminders", || explore(reminders).environment(World::clone).allow_violation_reviews().faults(1).run()),
     ("bill", || explore(bill).environment(World::clone).events(2).faults(0).run()),
     ("refunded", || explore(refunded).environment(World::clone).everything().faults(1).run()),
+    ("late_refund", || explore(late_refund).environment(World::clone).everything().faults(0).run()),
     ("bills", || {
         let setup = explore(bills).environment(World::clone).child::<mailed_bill>().allow_violation_reviews();
         setup.faults(1).run()

@@ -11,6 +11,7 @@ mod http;
 mod journal;
 mod key_forms;
 mod long_steps;
+mod long_waits;
 mod recovery;
 mod restores;
 mod unwinds;
@@ -40,6 +41,7 @@ pub(super) fn all() -> Vec<Mutant> {
         declarations::MUTANTS,
         events::MUTANTS,
         claims::MUTANTS,
+        long_waits::MUTANTS,
         restores::MUTANTS,
         recovery::MUTANTS,
         deploys::MUTANTS,

@@ -59,4 +59,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
         right: "if self.registered.once.is_empty()",
         wrong: "if self.registered.once.is_empty() || MUTANT",
     },
+    Mutant {
+        name: "duplicate_of_undoable_effect",
+        saga: "late_refund",
+        breaks: "`or_duplicate` answers after a long wait, although the holder can still be undone",
+        file: "saga-core/model/src/decide/attempts/once/register.rs",
+        right: "&& !in_progress && !can_unwind;",
+        wrong: "&& !in_progress && (!can_unwind || MUTANT);",
+    },
 ];
