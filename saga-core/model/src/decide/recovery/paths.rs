@@ -33,6 +33,7 @@ pub(super) fn on_other_paths(at: &Situation<'_>, state: &CatchUp) -> NodeSet {
 /// Returns the effects that follow if a step that has failed here succeeded in the lost execution, or the reverse.
 fn after_other_outcome(at: &Situation<'_>, call: CallNumber) -> NodeSet {
     let Some(step) = at.run.step(call) else { return NodeSet::NONE };
+    // This includes a step that was skipped since the backup: in the lost period, a retry of it may have succeeded.
     if step.output().is_none() {
         return after_success(at, call, step);
     }
@@ -133,7 +134,7 @@ fn last_common_call<'a>(at: &Situation<'a>, state: &CatchUp) -> CommonCall<'a> {
         let precedes_the_loss = (call.0 as usize) < state.shared_calls;
         if precedes_the_loss || nodes.iter().any(|node| at.definition.effect_at(node).is_some()) {
             let unsuccessful_step = match at.run.step(call) {
-                Some(step) if step.output().is_none() && !at.run.is_skipped(call) => Some((call, step)),
+                Some(step) if !at.run.has_passed(call) => Some((call, step)),
                 _ => None,
             };
             return CommonCall { nodes, unsuccessful_step };

@@ -13,16 +13,27 @@ impl Run {
             self.index.settled.push(call);
         }
         match state {
-            CallState::Step(step) => self.index.update_step(call, step, &self.calls),
+            CallState::Step(step) => {
+                self.index.update_step(call, step, &self.calls);
+                self.index.pivots.set(call, self.prevents_unwind(call, step));
+            }
             CallState::Wait(wait) => self.index.waits.set(call, wait.ended.is_none()),
             CallState::Value(value) => self.index.undos.set(call, value.settled().is_none()),
         }
+    }
+
+    /// Returns whether this step is a pivot that keeps the run from unwinding.
+    fn prevents_unwind(&self, call: CallNumber, step: &StepState) -> bool {
+        if !step.pivot {
+            return false;
+        }
+        // A pivot also counts while a transactional attempt of it runs, and after a later step has consumed its
+        // evidence.
+        let may_exist = step.may_have_an_effect() || step.forward.running || step.consumed_by.is_some();
         // An operator skips the shipment of a paid order. The body continues as after its pivot, so the deadline must not
         // refund the order.
-        let is_pivot = matches!(state, CallState::Step(step) if step.pivot);
-        if is_pivot && self.is_skipped(call) {
-            self.index.pivots.set(call, true);
-        }
+        let is_behind_the_body = self.has_passed(call) && step.undone.is_none();
+        may_exist || is_behind_the_body
     }
 
     /// Records the time of each call and result that the entry has added, and that of an unwind, a review or a hold.
@@ -49,11 +60,6 @@ impl Index {
         if let Some(settled) = step.settled {
             self.applied.set((settled, call), step.is_unsettled());
         }
-
-        // A pivot also counts while a transactional attempt of it runs, and after a later step has consumed its
-        // evidence.
-        let may_exist = step.may_have_an_effect() || step.forward.running || step.consumed_by.is_some();
-        self.pivots.set(call, step.pivot && may_exist);
 
         let needs_outcome = is_open && !is_running && !self.lost.contains(call);
         // A child has a `last` failure only if it was abandoned, and then no further report will come.

@@ -42,7 +42,8 @@ impl Run {
 
         let count_shared = |times: &[Written]| times.iter().take_while(|written| written.time <= since).count();
         let shared_results = count_shared(&self.index.result_times);
-        let mut shared_steps = self.settled_calls()[..shared_results].iter().filter_map(|call| self.step(*call));
+        let is_passed_pivot =
+            |call: &CallNumber| self.has_passed(*call) && self.step(*call).is_some_and(|step| step.pivot);
 
         // The results that the previous recovery has checked stay checked, unless the new period starts earlier. If
         // that recovery was for 10:00 and this one is for 9:00, it took the results of that hour for shared ones.
@@ -66,7 +67,7 @@ impl Run {
             used_results: used_results.max(shared_results),
             trusted_results: trusted_results.max(shared_results),
             path_reviews: 0,
-            has_pivot: shared_steps.any(|step| step.pivot && step.output().is_some()),
+            has_pivot: self.settled_calls()[..shared_results].iter().any(is_passed_pivot),
             doubted: BTreeMap::new(),
             children: BTreeMap::new(),
             confirmed: BTreeSet::new(),

@@ -84,6 +84,14 @@ impl Run {
         self.record(call).is_skipped
     }
 
+    /// Returns whether the body went on after this step as after `Ok`: the step has completed, or was skipped.
+    ///
+    /// Ask this about the body's path or its pivot. Only the step's output tells whether it has had an effect.
+    #[doc(hidden)]
+    pub fn has_passed(&self, call: CallNumber) -> bool {
+        self.step(call).is_some_and(|step| step.output().is_some()) || self.is_skipped(call)
+    }
+
     /// Returns the record of a call, or an empty one.
     pub(in crate::journal) fn record(&self, call: CallNumber) -> &CallRecord {
         match self.optional().calls.get(call) {

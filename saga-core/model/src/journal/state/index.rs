@@ -163,10 +163,9 @@ impl Run {
         !self.index.pivots.is_empty()
     }
 
-    /// Returns whether an irreversible effect is confirmed. Until then, the pivot may fail, and the run then unwinds.
+    /// Returns whether the body has passed a pivot. Until then, the pivot may fail, and the run then unwinds.
     pub(crate) fn has_confirmed_pivot(&self) -> bool {
-        let is_confirmed = |call| self.step(call).is_some_and(|step| step.output().is_some());
-        self.index.pivots.iter().any(|call| is_confirmed(call) || self.is_skipped(call))
+        self.index.pivots.iter().any(|call| self.has_passed(call))
     }
 
     /// Like [`Run::past_pivot`], but ignores the pivots whose evidence was consumed. Releases up to 0.1.2 did that, so

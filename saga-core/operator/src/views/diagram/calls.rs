@@ -58,12 +58,11 @@ pub(super) fn calls<'a>(run: &'a Run, entries: &[StoredEntry]) -> Vec<Call<'a>> 
     let unwound = entries.iter().find(|entry| entry.kind == "unwind_started").map_or(u64::MAX, |entry| entry.sequence);
     let call = |(number, state): (u32, &'a CallState)| {
         let number = CallNumber(number);
-        let (operation, exit) = operation(run, state);
+        let (operation, exit) = operation(run, number, state);
         Call {
             number,
             operation,
-            // A skipped step has failed, but the body has continued as after a success.
-            exit: if run.is_skipped(number) { Exit::Done } else { exit },
+            exit,
             started: first_entries.get(&Some(number)).copied().unwrap_or(u64::MAX),
             settled: state.settled().filter(|settled| *settled < unwound),
             has_lost: run.has_lost(number) || operation == Operation::NeverBegan,
@@ -73,11 +72,11 @@ pub(super) fn calls<'a>(run: &'a Run, entries: &[StoredEntry]) -> Vec<Call<'a>> 
     (0..).zip(&run.calls).map(call).collect()
 }
 
-fn operation<'a>(run: &'a Run, state: &'a CallState) -> (Operation<'a>, Exit) {
+fn operation<'a>(run: &'a Run, call: CallNumber, state: &'a CallState) -> (Operation<'a>, Exit) {
     let (role, exit) = match state {
         CallState::Step(step) => (
             if step.child.is_some() { Role::Child(&step.step) } else { Role::Step(&step.step) },
-            if matches!(step.status, StepStatus::Failed { .. }) { Exit::Refused } else { Exit::Done },
+            if step.status == StepStatus::Open || run.has_passed(call) { Exit::Done } else { Exit::Refused },
         ),
         CallState::Wait(wait) => match &wait.kind {
             WaitKind::Signal { name, .. } => (Role::Signal(name.split('[').next().unwrap_or(name)), Exit::Any),
