@@ -25,7 +25,6 @@
 pub use crate::legacy::{Desk, Moment, ProposedWayBack, Question, WayBack, Who};
 pub use saga_engine::{Adopted, Adopter, Adoption};
 pub use saga_operator::FailureCause;
-pub use saga_operator::SkipState;
 pub use saga_operator::details::*;
 pub use saga_operator::{
     Access, ActionOutcome, ActionPlan, Amounts, Answer, AttemptView, BatchAction, CarriedOut, Conditions, Consequences,

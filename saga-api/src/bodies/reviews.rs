@@ -3,7 +3,7 @@
 use super::runs::{Money, Payload};
 use super::scalars::{Cursor, Id, ReviewReason, Time};
 use saga_core::journal::{Action, Amount};
-use saga_core::operator::{Answer, ReviewView, SkipState};
+use saga_core::operator::{Answer, ReviewView};
 use saga_operator::SKIP;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -36,7 +36,7 @@ pub(crate) struct Review {
     decided: Option<Decided>,
     /// The decision that waits for a second person.
     proposal: Option<Proposal>,
-    /// The possible decisions.
+    /// The possible decisions. A list of reviews leaves out `skip`.
     offers: Vec<Offer>,
 }
 
@@ -61,7 +61,7 @@ struct Proposal {
 }
 
 /// A decision that a review offers.
-#[derive(Serialize, JsonSchema)]
+#[derive(Clone, Serialize, JsonSchema)]
 struct Offer {
     /// The last segment of the path that makes this decision.
     decision: &'static str,
@@ -72,13 +72,15 @@ struct Offer {
 }
 
 impl Review {
-    pub(crate) fn of(view: ReviewView, amount: Option<&Amount>, skip: SkipState) -> Review {
+    /// `proposal_name` is the result of `Operator::proposal_name`.
+    pub(crate) fn of(view: ReviewView, amount: Option<&Amount>, proposal_name: Option<&str>) -> Review {
         let decided = match view.decided {
             Some(Answer::Already { by, at, what }) => Some(Decided { decision: what, by, at: Time(at) }),
             _ => None,
         };
         let proposal = view.proposed.map(|proposed| Proposal {
-            decision: if skip.is_proposed { SKIP } else { proposed.action.name() },
+            // The API names a decision as its path does. An `answer`, for example, is `mark_applied` here.
+            decision: if proposal_name == Some(SKIP) { SKIP } else { proposed.action.name() },
             by: proposed.by,
             at: Time(proposed.at),
             reason: proposed.why,
@@ -86,10 +88,7 @@ impl Review {
         });
         let mut offers = Vec::new();
         for saga_core::operator::Offer { action, two_people, refused, .. } in view.offers {
-            offers.push(Offer { decision: action.name(), two_people, refused: refused.clone() });
-            if skip.is_offered && action == Action::MarkNotApplied {
-                offers.push(Offer { decision: SKIP, two_people, refused });
-            }
+            offers.push(Offer { decision: action.name(), two_people, refused });
         }
         Review {
             run: view.run.into(),
@@ -110,6 +109,14 @@ impl Review {
             decided,
             proposal,
             offers,
+        }
+    }
+
+    /// Adds the offer of a skip after that of `mark_not_applied`, whose conditions it shares.
+    pub(crate) fn offer_skip(&mut self) {
+        if let Some(index) = self.offers.iter().position(|offer| offer.decision == Action::MarkNotApplied.name()) {
+            let skip = Offer { decision: SKIP, ..self.offers[index].clone() };
+            self.offers.insert(index + 1, skip);
         }
     }
 }

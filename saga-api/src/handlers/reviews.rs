@@ -38,8 +38,8 @@ pub(super) async fn list(call: Call, parameters: ReviewParameters) -> Result<Rev
     let mut reviews = Vec::new();
     for view in views {
         let amount = amounts.get(&(view.run, view.review));
-        let skip = call.operator.skip_state(&view).await?;
-        reviews.push(Review::of(view, amount, skip));
+        let proposal = call.operator.proposal_name(&view).await?;
+        reviews.push(Review::of(view, amount, proposal));
     }
     Ok(ReviewList { reviews, next })
 }
@@ -50,8 +50,12 @@ pub(super) async fn show(call: Call, _: NoParameters) -> Result<ReviewDetails, P
     let view = page.questions.iter().find(|view| view.review == number).ok_or_else(no_such_review)?;
     let amount = call.operator.amounts_in_review(std::slice::from_ref(view)).await?.into_values().next();
     let failed = call.operator.describe_failed_decision(&page, number).await?;
+    let mut review = Review::of(view.clone(), amount.as_ref(), call.operator.proposal_name(view).await?);
+    if call.operator.offers_skip(view).await? {
+        review.offer_skip();
+    }
     Ok(ReviewDetails {
-        review: Review::of(view.clone(), amount.as_ref(), call.operator.skip_state(view).await?),
+        review,
         failed_decision: failed.map(|entry| entry.words),
         warning: call.operator.review_warning(view).await?,
         claim_holder: call.operator.claim_holder(view).await?.map(Into::into),
@@ -118,7 +122,7 @@ pub(super) async fn approve(call: Call, body: Approve) -> Result<ActionResult, P
         output,
     };
     // A skip undoes nothing, unlike the mark that stands for it in a proposal.
-    let skips = call.operator.proposes_skip(&view).await?;
+    let skips = call.operator.proposal_name(&view).await? == Some(SKIP);
     let proposed = if skips { None } else { view.proposed.as_ref().map(|proposed| proposed.action) };
     settle(&call, &view, action, proposed, body.common(), wait_or_default(body.wait.as_ref()))
         .await

@@ -6,8 +6,6 @@ use crate::screen::Screen;
 use saga_core::RunId;
 use saga_core::operator::{Operator, ReviewView, RewindPreview};
 use saga_core::store::{ReviewQuery, RunRow};
-use saga_operator::SKIP;
-use saga_operator::text::decision_name;
 use serde::Serialize;
 use std::collections::HashMap;
 
@@ -37,9 +35,9 @@ impl ProposalNames {
 pub(super) async fn proposal_names(operator: &Operator, reviews: &[ReviewView]) -> Result<ProposalNames, Exit> {
     let mut names = HashMap::new();
     for review in reviews {
-        let Some(proposed) = &review.proposed else { continue };
-        let name = if operator.proposes_skip(review).await? { SKIP } else { decision_name(review, proposed.action) };
-        names.insert((review.run, review.review), name);
+        if let Some(name) = operator.proposal_name(review).await? {
+            names.insert((review.run, review.review), name);
+        }
     }
     Ok(ProposalNames(names))
 }

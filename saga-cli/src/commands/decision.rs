@@ -12,7 +12,6 @@ use saga_core::operator::{
     is_sensitive,
 };
 use saga_core::{RunId, Status};
-use saga_operator::SKIP;
 use saga_operator::text::{self, PlanLine, stall_or_error};
 use serde::Serialize;
 use std::time::Duration;
@@ -214,8 +213,7 @@ pub(super) async fn print_outcome(
     let carried_out = operator.wait_until_carried_out(view.run, view.review, view.length, WORKER_TIMEOUT).await?;
     let message = match &carried_out {
         CarriedOut::Yes { action } => {
-            let name = if operator.was_skipped(view).await? { SKIP } else { text::decision_name(view, *action) };
-            let name = name.replace('_', " ");
+            let name = operator.carried_out_name(view, *action).await?.replace('_', " ");
             // A discrepancy review does not change the state of its run.
             if view.reason == Reason::Discrepancy {
                 format!("carried out: {name}")

@@ -12,7 +12,7 @@ use crate::escape::{key, one_line, quoted};
 use crate::exit::Exit;
 use crate::screen::{Format, Screen, print_table};
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{Expected, Operator, OperatorAction, Proposed, ReviewView, SkipState};
+use saga_core::operator::{Expected, Operator, OperatorAction, Proposed, ReviewView};
 use saga_core::store::audit::Recorded;
 use saga_core::store::{Page, ReviewFilter, ReviewQuery};
 use saga_core::{Amount, Payload, Status, Timestamp};
@@ -108,8 +108,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let cancelled = if view.offers.is_empty() { None } else { cancelled(&status) };
             let amount = operator.amounts_in_review(std::slice::from_ref(&view)).await?.into_values().next();
             let warning = operator.review_warning(&view).await?;
-            let skip = operator.skip_state(&view).await?;
-            let page = ReviewPage { view: &view, amount, cancelled, warning, skip, result, form, notes };
+            let choices = Choices::of(&operator, &view).await?;
+            let page = ReviewPage { view: &view, amount, cancelled, warning, choices, result, form, notes };
             let name = key(&view.tenant, &operator.run_name(view.run).await?);
             screen.one(&page, || page.text(&status, &name, *payloads, now))
         }
@@ -171,9 +171,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             };
             let with = if view.reason == Reason::AnswerWanted { "with" } else { "with the result" };
             let output = proposed.output.as_ref().map_or_else(String::new, |output| format!(" {with} {output}"));
-            let skips = operator.proposes_skip(&view).await?;
-            let action = if skips { SKIP } else { decision_name(&view, proposed.action) };
-            let action = action.replace('_', " ");
+            let name = operator.proposal_name(&view).await?.unwrap_or_default();
+            let action = name.replace('_', " ");
             let proposal_reason = quoted(&proposed.why);
             let ReviewView { run, review, length, .. } = view;
             let by = &proposed.by;
@@ -193,7 +192,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let request = Request::new(&operator, approve, &reason.text, intent).await?;
             // Show the approver everything that the proposer saw.
             warn_of_early_mark(&operator, &view, proposed.action).await?;
-            let mut effects = if skips {
+            let mut effects = if name == SKIP {
                 SKIP_STEP.description.to_owned()
             } else {
                 consequences(&operator, &view, proposed.action).await?.1
@@ -234,9 +233,8 @@ struct ReviewPage<'a> {
     /// A warning, if a request may still be in progress.
     #[serde(skip_serializing_if = "Option::is_none")]
     warning: Option<String>,
-    /// Set if the step can be skipped, or the proposal is to skip it.
-    #[serde(skip_serializing_if = "has_no_skip")]
-    skip: SkipState,
+    #[serde(flatten)]
+    choices: Choices,
     /// The format that `--result` expects.
     #[serde(skip_serializing_if = "Option::is_none")]
     result: Option<Expected>,
@@ -247,14 +245,27 @@ struct ReviewPage<'a> {
     notes: Vec<Recorded>,
 }
 
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
-fn has_no_skip(skip: &SkipState) -> bool {
-    *skip == SkipState::default()
+/// What a [`ReviewView`] cannot say about its offers and its proposal.
+#[derive(Clone, Copy, Serialize)]
+pub(super) struct Choices {
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    offers_skip: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    proposal_name: Option<&'static str>,
+}
+
+impl Choices {
+    pub(super) async fn of(operator: &Operator, view: &ReviewView) -> Result<Choices, Exit> {
+        Ok(Choices {
+            offers_skip: operator.offers_skip(view).await?,
+            proposal_name: operator.proposal_name(view).await?,
+        })
+    }
 }
 
 impl ReviewPage<'_> {
     fn text(&self, status: &Status, name: &str, payloads: bool, now: Timestamp) -> String {
-        let mut text = describe_review(self.view, self.skip, status, now);
+        let mut text = describe_review(self.view, self.choices, status, now);
         text.push_str(&format!("    {:<12}{name}\n", "run"));
         if let Some(amount) = &self.amount {
             text.push_str(&format!("    {:<12}{}\n", "amount", quoted(&amount.to_string())));
@@ -331,7 +342,7 @@ fn table_cells(row: &ReviewView, runs: &RunNames, proposals: &ProposalNames, now
     ]
 }
 
-pub(super) fn describe_review(view: &ReviewView, skip: SkipState, status: &Status, now: Timestamp) -> String {
+pub(super) fn describe_review(view: &ReviewView, choices: Choices, status: &Status, now: Timestamp) -> String {
     let about = view.step.as_ref().map_or_else(|| "the run".to_owned(), |step| format!("`{step}`"));
     let mut text = format!(
         "{} of {about}: {}; owner {}, opened {} ago\n",
@@ -363,8 +374,8 @@ pub(super) fn describe_review(view: &ReviewView, skip: SkipState, status: &Statu
     }
     fact("assigned to", view.assignee.clone());
     fact("decided", view.decided.as_ref().map(ToString::to_string));
-    if let Some(Proposed { action, by, at, why, output }) = &view.proposed {
-        let name = if skip.is_proposed { SKIP } else { decision_name(view, *action) };
+    if let Some(Proposed { by, at, why, output, .. }) = &view.proposed {
+        let name = choices.proposal_name.unwrap_or_default();
         fact("proposed", Some(format!("{name} by {by} at {at}: {why}")));
         fact("with value", output.clone());
     }
@@ -380,7 +391,7 @@ pub(super) fn describe_review(view: &ReviewView, skip: SkipState, status: &Statu
             _ => "",
         };
         text.push_str(&format!("    {name:<14}{description}{command}{approval_note}{refused}\n"));
-        if skip.is_offered && offer.action == Action::MarkNotApplied {
+        if choices.offers_skip && offer.action == Action::MarkNotApplied {
             text.push_str(&format!("    {SKIP:<14}{}{approval_note}{refused}\n", SKIP_STEP.description));
         }
     }

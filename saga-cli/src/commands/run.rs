@@ -246,8 +246,8 @@ async fn describe_run(
         text.push_str("\n[not shown]: add `--payloads` to see inputs and results\n");
     }
     for view in &page.questions {
-        let skip = operator.skip_state(view).await?;
-        text.push_str(&format!("\n{}", super::review::describe_review(view, skip, status, now)));
+        let choices = super::review::Choices::of(operator, view).await?;
+        text.push_str(&format!("\n{}", super::review::describe_review(view, choices, status, now)));
     }
     for recorded in &page.deeds {
         text.push_str(&format!("\n{}", describe_record(recorded)));

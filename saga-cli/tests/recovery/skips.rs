@@ -39,6 +39,9 @@ async fn each_front_end_offers_a_skip_and_names_a_proposed_one() {
     let skipped = company.command(ANNA, "review resolve command --with skip --reason closed --yes");
     assert_has(&skipped.text, "carried out: skip");
 
+    // A list loads no journal, so it cannot offer a skip.
+    let listed = company.call(ANNA, "GET /v1/reviews").await.json()["reviews"].to_string();
+    assert!(listed.contains("mark_not_applied") && !listed.contains(r#""decision":"skip""#), "{listed}");
     let review = format!("/v1/runs/{}/reviews/1", runs[1]);
     assert_has(&company.call(ANNA, &format!("GET {review}")).await.json()["offers"].to_string(), "skip");
     let skipped = company.call(ANNA, &format!(r#"POST {review}/decisions/skip {{"reason":"closed"}}"#)).await;
@@ -55,6 +58,8 @@ async fn each_front_end_offers_a_skip_and_names_a_proposed_one() {
     assert_has(&company.command(ADMIN, "review approve large --yes").text, "carried out: skip");
 
     wait_until!(company.store.ended(runs.clone()).await.unwrap().len() == 4);
-    assert_has(&company.page(ANNA, &format!("GET /runs/{}", runs[2])).await.text, "anna skipped the step");
+    let page = company.page(ANNA, &format!("GET /runs/{}", runs[2])).await.text;
+    assert_has(&page, "anna skipped the step");
+    assert_has(&page, ">skipped</span>");
     assert_eq!(company.bank.count("pay"), 4);
 }

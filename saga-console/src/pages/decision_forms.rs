@@ -76,7 +76,7 @@ pub(crate) fn decisions(forms: &ReviewForms<'_>) -> Markup {
 /// Renders a proposal that awaits approval, with everything that the proposer saw.
 fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
     let is_own = forms.context.operator.is_self(&proposed.by);
-    let skips = forms.plans.skip.is_proposed;
+    let skips = forms.plans.proposes_skip;
     let DecisionText { label: name, description, .. } =
         if skips { text::SKIP_STEP } else { text::decision(forms.review, proposed.action, forms.status) };
     let approval = forms.plans.approval.as_ref();

@@ -16,6 +16,7 @@ use saga_core::journal::{Action, Reason};
 use saga_core::operator::{CarriedOut, HistoryEntry, ReviewView, RunDetails, RunPage, StepPage};
 use saga_core::store::audit::Recorded;
 use saga_core::{FailureReport, RunId, Timestamp};
+use saga_operator::SKIP;
 use saga_operator::text::{duration, status_first};
 
 pub(crate) async fn show(context: RequestContext, ReviewPath(run, review): ReviewPath) -> PageResult {
@@ -42,7 +43,10 @@ pub(crate) async fn page(
         Some(seen) => Some(context.operator.carried_out(run, review, seen).await?),
         None => None,
     };
-    let was_skipped = carried_out.is_some() && context.operator.was_skipped(view).await?;
+    let was_skipped = match carried_out {
+        Some(CarriedOut::Yes { action }) => context.operator.carried_out_name(view, action).await? == SKIP,
+        _ => false,
+    };
     let title = title(view);
     let step = view.call.and_then(|call| run_page.steps.iter().find(|step| step.view.call == call));
     let mut last = view.last.clone();

@@ -6,17 +6,18 @@
 use crate::context::RequestContext;
 use crate::error::PageResult;
 use saga_core::journal::{Action, Decision};
-use saga_core::operator::{ActionPlan, OperatorAction, Refusal, SkipState};
+use saga_core::operator::{ActionPlan, OperatorAction, Refusal};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Page, ReviewFilter};
 use saga_core::{Payload, RunId};
+use saga_operator::SKIP;
 
 #[derive(Default)]
 pub(crate) struct ReviewPlans {
     /// The token of each offered decision.
     tokens: Vec<(Action, String)>,
-    /// Whether a skip is offered or proposed.
-    pub(crate) skip: SkipState,
+    /// Whether the open proposal is a skip.
+    pub(crate) proposes_skip: bool,
     /// The token of the skip, if that is offered.
     pub(crate) skip_token: Option<String>,
     /// The plan of approving the open proposal.
@@ -38,11 +39,11 @@ impl ReviewPlans {
             let plan = context.plan(OperatorAction::Decide { run, review, decision, seen: None }).await?;
             plans.tokens.push((action, plan.token));
         }
-        plans.skip = operator.skip_state(view).await?;
-        if plans.skip.is_offered {
+        if operator.offers_skip(view).await? {
             plans.skip_token = Some(context.plan(OperatorAction::Skip { run, review, seen: None }).await?.token);
         }
         if let Some(proposed) = &view.proposed {
+            plans.proposes_skip = operator.proposal_name(view).await? == Some(SKIP);
             let approve = OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: None, output: None };
             plans.approval = Some(operator.plan(approve).await?);
             plans.withdrawal =

@@ -14,6 +14,7 @@ use saga_core::journal::Reason;
 use saga_core::operator::{Answer, ReviewView, Right};
 use saga_core::store::{ReviewFilter, ReviewQuery};
 use saga_core::{RunId, Timestamp};
+use saga_operator::SKIP;
 use saga_operator::text::status_first;
 
 /// The largest number of reviews that a page counts, because counting reads them.
@@ -239,10 +240,10 @@ pub(crate) fn status_badge(review: &ReviewView) -> Markup {
     html! {
         @match (&review.decided, &review.proposed) {
             (Some(Answer::Already { by, what, .. }), _) if review.offers.is_empty() => {
-                span.state.completed title={ "by " (by) } { (display::plain(what)) }
+                span.state.completed title={ "by " (by) } { @if what == SKIP { "skipped" } @else { (display::plain(what)) } }
             }
             (Some(Answer::Already { by, .. }), _) => span.state.running title={ "decided by " (by) } { "being carried out" },
-            (_, Some(proposed)) => span.state.waiting title={ (display::plain(proposed.action.name())) ", proposed by " (proposed.by) } {
+            (_, Some(proposed)) => span.state.waiting title={ "proposed by " (proposed.by) } {
                 "needs a second person"
             }
             _ => span.state.review { "open" }

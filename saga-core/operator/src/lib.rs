@@ -41,6 +41,7 @@ pub use saga_model::shape::form::{self, Field, FieldError, FieldKind, Form};
 pub use saga_store::Access;
 #[cfg(feature = "text")]
 pub use text::tables::{Table, plain_number};
+pub use views::SKIP;
 pub use views::{
     AttemptView, AuditVerifier, Consequences, Effect, EffectDetails, EffectState, Effects, Expected, Export,
     HistoryEntry, KeepReason, LimitView, MAX_SHOWN_COUNT, MessageDetails, Offer, Overview, PlannedEffect, Proposed,
@@ -52,4 +53,3 @@ pub use views::{Evidence, RunNames, RunView, call_name, diagram, timeline};
 pub use views::{FailingRuns, FailureCause};
 #[cfg(feature = "schedules")]
 pub use views::{HoldUp, RequestedRun, ScheduleView};
-pub use views::{SKIP, SkipState};

@@ -44,7 +44,7 @@ impl Harness {
     }
 
     async fn offers_skip(&self, review: &ReviewView) -> bool {
-        self.anna().skip_state(review).await.unwrap().is_offered
+        self.anna().offers_skip(review).await.unwrap()
     }
 
     /// Asserts that neither the operator tools nor a worker skip the step, and that both give this reason.
@@ -92,7 +92,9 @@ async fn a_skip_waits_for_a_worker_and_the_journal_says_who_and_why() {
     let_workers_run().await;
     assert!(engine.inspect(run).await.unwrap().ended().is_some());
     assert_eq!(harness.remote.sent(), ["ship", "closed", "pay"]);
-    let page = format!("{:?}", harness.anna().run(run, true).await.unwrap());
+    let page = harness.anna().run(run, true).await.unwrap();
+    assert!(matches!(&page.questions[0].decided, Some(Answer::Already { what, .. }) if what == "skip"), "{page:?}");
+    let page = format!("{page:?}");
     assert!(page.contains("anna skipped the step") && page.contains("the account is closed"), "{page}");
 }
 
@@ -142,7 +144,7 @@ async fn a_skip_in_a_part_needs_the_second_person_and_frees_the_claim() {
     let answer = harness.skip(&harness.review(run.id()).await).await;
     let Answer::Proposed { at } = answer else { panic!("{answer}") };
     let_workers_run().await;
-    assert!(harness.anna().skip_state(&harness.review(run.id()).await).await.unwrap().is_proposed);
+    assert_eq!(harness.anna().proposal_name(&harness.review(run.id()).await).await.unwrap(), Some("skip"));
     assert_refused(harness.person("anna", Role::Admin).approve(run.id(), 1, at, "", None).await.unwrap(), "");
     assert_done(harness.person("ben", Role::Admin).approve(run.id(), 1, at, "agreed", None).await.unwrap());
     assert_eq!(outcome!(run), RunOutcome::Completed(()));

@@ -1,5 +1,6 @@
 //! Builds the rows and changes that keep the store's list of reviews in sync with the journals.
 
+use saga_model::decide::skip;
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Action, Decision, Entry, Reason, ReviewKind, Run, Settlement};
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -69,13 +70,23 @@ pub(crate) fn review_change(entry: &Entry, run: &Run) -> Option<ReviewChange> {
             Some(ReviewChange::Escalate { review: *review, owner: owner.clone() })
         }
         Entry::ReviewSettled { review, decision, by, .. } => {
-            let is_answer = ReviewKind::of(*review).is_non_blocking();
-            let decision = if is_answer { Settlement::Answered.name() } else { decision.action().name() };
+            let decision = settlement_name(run, *review, decision);
             Some(ReviewChange::Settle { review: *review, decision: decision.to_owned(), by: by.clone() })
         }
         Entry::DecisionRefused { review, .. } => Some(ReviewChange::Refuse { review: *review }),
         _ => None,
     }
+}
+
+/// Returns the name that a review's row keeps of the decision that has just settled it.
+fn settlement_name(run: &Run, number: u32, decision: &Decision) -> &'static str {
+    if ReviewKind::of(number).is_non_blocking() {
+        return Settlement::Answered.name();
+    }
+    // The journal has a skip as a mark, and then `step_skipped` in the same commit.
+    let call = run.reviews.iter().rfind(|review| review.number == number).and_then(|review| review.call);
+    let is_skip = *decision == Decision::MarkNotApplied && call.is_some_and(|call| run.is_skipped(call));
+    if is_skip { skip::NAME } else { decision.action().name() }
 }
 
 /// Returns whether the store has a matching review, open or settled, that was opened at `since` or later.

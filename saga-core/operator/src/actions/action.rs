@@ -3,11 +3,11 @@
 use super::batch_operation::{BatchAction, BatchOperation};
 use super::legacy::{REWIND, WITHDRAW_REWIND};
 use crate::role::decision_operation;
-use crate::views::SKIP;
+use crate::views::{SKIP, decision_name};
 use crate::{Effect, Right, is_sensitive};
 use saga_model::contract::LimitSize;
 use saga_model::exchange::cut;
-use saga_model::journal::{Action, Decision, Discrepancy, ReviewKind, RunContext};
+use saga_model::journal::{Action, Decision, Discrepancy, RunContext};
 use saga_model::run::{CallNumber, Priority, RunId, Timestamp};
 #[cfg(feature = "schedules")]
 use saga_model::schedule::ScheduleAction;
@@ -70,7 +70,7 @@ pub enum OperatorAction {
     /// [`ReviewView::length`](crate::ReviewView::length).
     Decide { run: RunId, review: u32, decision: Decision, seen: Option<u64> },
     /// Decides the review of a refused `retriable` step by skipping that step: it counts as not applied, and the body
-    /// continues after it. [`Operator::skip_state`](crate::Operator::skip_state) tells whether that is possible. It
+    /// continues after it. [`Operator::offers_skip`](crate::Operator::offers_skip) tells whether that is possible. It
     /// needs the same role and approval as `MarkNotApplied`. Workers of releases up to 0.1.3 dismiss it.
     Skip { run: RunId, review: u32, seen: Option<u64> },
     /// Answers a review that asks for a signal. `value` is JSON, as [`Form::fill`](crate::Form::fill) returns it.
@@ -346,16 +346,6 @@ impl OperatorAction {
                 AuditRecord { saga: filter.saga.clone(), ..named("export", states.join(", ")) }
             }
         }
-    }
-}
-
-/// Returns the name of a decision in the audit log. In a non-blocking review, `MarkApplied` answers a request for a
-/// signal and `MarkUndone` closes a discrepancy, so they get other names.
-pub(crate) fn decision_name(review: u32, action: Action) -> &'static str {
-    match action {
-        Action::MarkApplied if ReviewKind::of(review).is_non_blocking() => "answer",
-        Action::MarkUndone if ReviewKind::of(review).is_non_blocking() => "mark_corrected",
-        action => action.name(),
     }
 }
 

@@ -1,6 +1,6 @@
 //! The preview of a batch, which accounts for every selected run: it is either included, or skipped for a reason.
 
-use super::action::{OperatorAction, decision_name};
+use super::action::OperatorAction;
 use super::batch_items::item_action;
 use super::batch_operation::{BatchOperation, NOTE_WARNING};
 use super::batch_totals::{Affected, Totals};
@@ -8,7 +8,7 @@ use super::batches::{MAX_RUNS, offers};
 use super::interventions::AuditPosition;
 use super::retry_now::QUARANTINED;
 use crate::rules::restart::{origin_refusal, state_refusal};
-use crate::views::meaning_of_retry;
+use crate::views::{meaning_of_retry, proposal_name};
 use crate::{Operator, Refusal, open_states};
 use saga_engine::{ClientError, storage::codec};
 use saga_model::decide::State;
@@ -392,7 +392,7 @@ impl Builder<'_> {
         let subject = review.step.as_ref().map_or_else(|| "the whole run".to_owned(), |step| format!("`{step}`"));
         let (action, detail) = match (self.operation.offered(), proposal) {
             (None, Some(proposal)) => {
-                let name = decision_name(review.review, proposal.action).replace('_', " ");
+                let name = proposal_name(review.review, &proposal).replace('_', " ");
                 (Some(proposal.action), format!("{name}, proposed by {}: {}", proposal.by, cut(&proposal.note)))
             }
             (action, _) if let Some(concern) = concern => {

@@ -84,18 +84,21 @@ impl Interventions {
     }
 
     /// Returns the sensitive decision by which a person has settled this review, with its batch.
-    fn takeover_by_decision(&self, row: &ReviewRow) -> Option<(&str, Option<Uuid>)> {
+    fn takeover_by_decision<'a>(&self, row: &'a ReviewRow) -> Option<(&'a str, Option<Uuid>)> {
         let (decision, by, _) = row.settled.as_ref()?;
-        let action = Action::named(decision).filter(|action| is_sensitive(*action))?;
+        let is_takeover = decision == SKIP || Action::named(decision).is_some_and(is_sensitive);
+        if !is_takeover {
+            return None;
+        }
         let Some(decided) = self.decision(row.review) else {
             // A remote service's report can settle a review too, and that is no takeover.
             let is_by_report = self.actions().any(|record| record.action == "report" && record.actor.id == *by);
-            return if is_by_report { None } else { Some((action.name(), None)) };
+            return if is_by_report { None } else { Some((decision.as_str(), None)) };
         };
         // A person who approves a single proposal has looked at that run, and may have a reason of their own. The
         // decision then counts as individual, even if a batch has proposed it.
         let batch = if decided.approved.batch.is_some() { decided.proposed.batch } else { None };
-        Some((action.name(), batch))
+        Some((decision.as_str(), batch))
     }
 }
 

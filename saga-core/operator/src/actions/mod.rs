@@ -43,8 +43,6 @@ mod store;
 #[cfg(test)]
 mod tests;
 
-#[cfg(feature = "text")]
-pub(crate) use action::decision_name;
 pub use action::{NewStart, OperatorAction, SeenRewind};
 pub use apply::Conditions;
 #[cfg(feature = "text")]

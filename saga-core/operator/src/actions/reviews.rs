@@ -1,6 +1,6 @@
 //! Deciding and assigning reviews, and the proposals of decisions that need two people.
 
-use super::action::{decision_detail, decision_name};
+use super::action::decision_detail;
 use super::execution::{ActionResult, Execution, Mode, Stop, refuse};
 use super::plan::ActionOutcome;
 use super::receipts::Accepted;
@@ -8,7 +8,7 @@ use crate::client::if_readable;
 use crate::role::joint_name;
 use crate::rules::family::Member;
 use crate::rules::validation::check_owner;
-use crate::views::{SKIP, is_skip, may_be_skipped, open_proposal, shows_proposed_output};
+use crate::views::{SKIP, is_skip, may_be_skipped, open_proposal, proposal_name, shows_proposed_output};
 use crate::{Operator, Refusal, Right, is_sensitive};
 use saga_engine::{ClientError, client::quarantine, storage::codec};
 use saga_model::decide::Command;
@@ -190,7 +190,7 @@ impl Operator {
         let run = row.review.run;
         let review = row.review.review;
         if let Some(earlier) = row.proposal.as_ref().filter(|proposal| self.is_self(&proposal.by)) {
-            let name = stored_name(earlier);
+            let name = proposal_name(review, earlier);
             let message = format!("you have proposed {name} already: withdraw that first, to propose something else");
             return refuse(Refusal::InvalidState(message));
         }
@@ -420,20 +420,11 @@ fn skip_command(review: u32, by: &str, note: &str) -> Result<Command, ClientErro
     Ok(Directive::Skip { review, by: by.to_owned(), note: note.to_owned() }.to_command()?)
 }
 
-/// Returns the name of a proposed decision in the audit log.
-fn proposal_name(review: u32, proposal: &Proposal) -> &'static str {
-    if is_skip(proposal) { SKIP } else { decision_name(review, proposal.action) }
-}
-
-/// Like [`proposal_name`], but without the special names of the decisions in non-blocking reviews.
-fn stored_name(proposal: &Proposal) -> &'static str {
-    if is_skip(proposal) { SKIP } else { proposal.action.name() }
-}
-
 fn note_overridden_proposal(execution: &mut Execution<'_>, row: &ListedReview) {
     if let Some(proposal) = &row.proposal {
+        let name = proposal_name(row.review.review, proposal);
         // Keep the words "what … proposed": `AuditRecord::gave_up_proposal_of` searches for them.
-        execution.record.detail += &format!("; what {} proposed ({}) is given up", proposal.by, stored_name(proposal));
+        execution.record.detail += &format!("; what {} proposed ({name}) is given up", proposal.by);
     }
 }
 

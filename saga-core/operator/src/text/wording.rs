@@ -125,7 +125,7 @@ fn about_violation(violation: Violation, action: Action) -> Option<(&'static str
 
 /// Returns the name of a decision as it appears in the audit log, such as `mark_corrected`.
 pub fn decision_name(review: &ReviewView, action: Action) -> &'static str {
-    crate::actions::decision_name(review.review, action)
+    crate::views::decision_name(review.review, action)
 }
 
 /// Describes what an undo does to an effect, as a phrase that follows the name of its step.

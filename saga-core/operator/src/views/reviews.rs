@@ -7,12 +7,12 @@ use crate::rules::family::Member;
 use crate::{Answer, CarriedOut, Operator, Right, is_sensitive};
 use saga_engine::authoring::FailureReport;
 use saga_engine::{ClientError, client::step_view::MASK, storage::codec};
-use saga_model::decide::{Command, Item, Plan, Planned};
+use saga_model::decide::{Command, Plan, Planned, skip};
 use saga_model::definition::StoredDefinition;
 use saga_model::journal::{Action, Amount, Decision, Entry, Reason, ReviewKind, Settlement, Violation};
 use saga_model::recovery::Concern;
 use saga_model::run::{CallNumber, RunId, Timestamp};
-use saga_store::{ListedReview, Proposal, ReviewRow, limits};
+use saga_store::{ListedReview, Proposal, limits};
 use serde::Serialize;
 
 /// A review: a request for a person's decision, with its evidence and the decisions that it offers.
@@ -101,7 +101,7 @@ impl ReviewView {
 /// A proposed decision that waits for a second person.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Proposed {
-    /// The proposed decision.
+    /// The proposed decision. For a skip, it is `MarkNotApplied`: see [`Operator::proposal_name`].
     pub action: Action,
     /// The ID of the person who proposed it.
     pub by: String,
@@ -128,18 +128,10 @@ pub struct Offer {
     pub refused: Option<String>,
 }
 
-/// Returns whether a proposal is a skip, which is the only directive that is proposed for a review.
-pub(crate) fn is_skip(proposal: &Proposal) -> bool {
-    serde_json::from_slice::<Command>(&proposal.body).is_ok_and(|command| Item { number: 0, command }.is_directive())
-}
-
 /// Returns the proposal of a review, unless that is settled. The store removes a proposal only with a posted decision,
 /// which neither a skip nor the end of a non-blocking review has.
 pub(crate) fn open_proposal(row: &ListedReview) -> Option<&Proposal> {
-    let ReviewRow { review, settled, .. } = &row.review;
-    let proposal = row.proposal.as_ref()?;
-    let outlives_review = ReviewKind::of(*review).is_non_blocking() || is_skip(proposal);
-    if settled.is_some() && outlives_review { None } else { Some(proposal) }
+    if row.review.settled.is_some() { None } else { row.proposal.as_ref() }
 }
 
 /// Returns whether an approver is shown the value that a proposal gives for this step or signal.
@@ -235,6 +227,7 @@ impl Operator {
         let settled = self.client.review(run, review).await?.and_then(|row| row.review.settled);
         let action = match settled.as_ref().map(|(decision, ..)| decision.as_str()) {
             Some(name) if name == Settlement::Corrected.name() => Some(Action::MarkUndone),
+            Some(skip::NAME) => Some(Action::MarkNotApplied),
             // The store escalates a discrepancy itself, without a worker.
             None if ReviewKind::of(review).is_discrepancy() => Some(Action::Escalate),
             decision => decision.and_then(Action::named),

@@ -13,6 +13,9 @@ use crate::journal::{Decision, Entry, Phase, Reason, Review, Run, StepState, Ste
 use crate::recovery::Concern;
 use crate::run::CallNumber;
 
+/// The name of a skip in a review's row, in the audit log and in the front ends.
+pub const NAME: &str = "skip";
+
 /// Returns whether the saga can do without a step. `unused_outputs` are the steps whose output it never uses.
 pub fn is_skippable(definition: &Definition, keeps: &[Keep], unused_outputs: &[&str], step: &str) -> bool {
     let requires_it = |other: &StepContract| other.requirements().flatten().any(|required| required.name == step);
