@@ -240,7 +240,9 @@ pub(crate) fn status_badge(review: &ReviewView) -> Markup {
     html! {
         @match (&review.decided, &review.proposed) {
             (Some(Answer::Already { by, what, .. }), _) if review.offers.is_empty() => {
-                span.state.completed title={ "by " (by) } { @if what == SKIP { "skipped" } @else { (display::plain(what)) } }
+                span.state.completed title={ "by " (by) } {
+                    @if what == SKIP { "skipped" } @else { (display::plain(what)) }
+                }
             }
             (Some(Answer::Already { by, .. }), _) => span.state.running title={ "decided by " (by) } { "being carried out" },
             (_, Some(proposed)) => span.state.waiting title={ "proposed by " (proposed.by) } {

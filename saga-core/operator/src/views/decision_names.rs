@@ -1,7 +1,7 @@
 //! The names of decisions in the audit log and in the front ends.
 //!
-//! The released `Action` has no variant for a skip, so a [`ReviewView`] shows one as `MarkNotApplied`. Only the review's
-//! row tells the two apart.
+//! The released `Action` has no variant for a skip, so a [`ReviewView`] shows one as `MarkNotApplied`. Only the
+//! review's row tells the two apart.
 
 use super::reviews::ReviewView;
 use super::skip::{SKIP, is_skip, may_be_skipped};
@@ -26,8 +26,8 @@ pub(crate) fn proposal_name(review: u32, proposal: &Proposal) -> &'static str {
 }
 
 impl Operator {
-    /// Returns the name of a review's proposal, such as `abandon` or `skip`. [`Proposed::action`](crate::Proposed::action)
-    /// is `MarkNotApplied` for a skip too.
+    /// Returns the name of a review's proposal, such as `abandon` or `skip`.
+    /// [`Proposed::action`](crate::Proposed::action) is `MarkNotApplied` for a skip too.
     ///
     /// # Errors
     /// Fails if the store is unavailable.
