@@ -9,8 +9,8 @@ use saga_core::simulate::explore;
 use saga_core::testing::{BodyOutcome, body};
 use saga_core::time::{minutes, seconds};
 use saga_core::{
-    Duplicate, Engine, PlainFailure, RunId, RunOutcome, Saga, Settings, StepCx, StepOutput, UndoCx, all, child, first,
-    saga, signal, sleep, step, undo,
+    Duplicate, Engine, PlainFailure, RunId, RunOutcome, Saga, Settings, StepCx, StepOutput, UndoCx, again, all, child,
+    first, saga, signal, sleep, step, undo,
 };
 use tokio::time::Instant;
 
@@ -133,6 +133,26 @@ async fn a_payroll_that_is_uploaded_again_pays_only_the_missed_person() {
     assert_eq!(outcome!(engine.start(payroll(199)).await.unwrap()), RunOutcome::Completed(199));
     assert_eq!(outcome!(engine.start(payroll(200)).await.unwrap()), RunOutcome::Completed(1));
     assert_eq!(harness.remote.count("salary"), 200);
+    assert_eq!(harness.all_reviews().await, []);
+}
+
+/// Pays one person in each turn, and returns how many it has paid.
+#[saga(version = 1, owner = "hr")]
+pub async fn payroll_in_turns(cx: &mut Saga, people: Vec<u32>, paid: u32) -> Result<u32, Failed> {
+    let Some(person) = people.first().copied() else { return Ok(paid) };
+    let is_new = salary(cx, person).or_duplicate().await?.is_ok();
+    sleep(cx, seconds(10)).await;
+    again(cx, payroll_in_turns(people[1..].to_vec(), paid + u32::from(is_new))).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_later_turn_passes_the_salaries_of_another_run_and_of_an_earlier_turn() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<payroll>().saga::<payroll_in_turns>().start().await.unwrap();
+    assert_eq!(outcome!(engine.start(payroll(1)).await.unwrap()), RunOutcome::Completed(1));
+    let run = engine.start(payroll_in_turns(vec![1, 0, 1, 2], 0)).await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(2));
+    assert_eq!(harness.remote.count("salary"), 3);
     assert_eq!(harness.all_reviews().await, []);
 }
 

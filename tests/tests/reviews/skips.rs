@@ -6,7 +6,8 @@ use crate::intent::steps::hold;
 use saga_core::journal::Decision;
 use saga_core::operator::{Answer, ReviewView, Role};
 use saga_core::simulate::{End, World, explore};
-use saga_core::{Done, PlainFailure, RunOutcome, Saga, StepCx, all, child, part, saga, step};
+use saga_core::time::minutes;
+use saga_core::{Done, PlainFailure, RunOutcome, Saga, StepCx, again, all, child, part, saga, sleep, step};
 use std::time::Duration;
 
 #[step(irreversible, idempotent(key), retriable, retry(max_attempts = 2), timeout = "1s")]
@@ -232,6 +233,93 @@ async fn a_step_that_may_have_an_effect_or_was_not_refused_is_not_skipped() {
         let run = engine.start(onboarding()).await.unwrap();
         harness.assert_no_skip(&harness.review(run.id()).await, reason).await;
     }
+}
+
+#[saga(version = 1, owner = "hr")]
+pub async fn monthly_salary(cx: &mut Saga, month: u32) -> Result<(), Failed> {
+    let payee = if month == 2 { "closed" } else { "open" };
+    pay(cx, payee).await?;
+    if month == 3 {
+        return Ok(());
+    }
+    sleep(cx, minutes(1)).await;
+    again(cx, monthly_salary(month + 1)).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_later_turn_continues_after_a_skip() {
+    let harness = with_closed_account();
+    let engine = harness.worker().saga::<monthly_salary>().start().await.unwrap();
+    let run = engine.start(monthly_salary(1)).await.unwrap();
+    tokio::time::sleep(minutes(2)).await;
+    let turn = harness.all_reviews().await[0].run;
+    assert_ne!(turn, run.id());
+    assert_done(harness.skip(&harness.review(turn).await).await);
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
+    assert_eq!(harness.remote.sent(), ["pay", "closed", "pay"]);
+}
+
+impl Harness {
+    /// Starts the recovery from a restore that has lost the next minute, and gives the workers time to notice it.
+    async fn recover_a_minute(&self) {
+        let admin = self.person("ada", Role::Admin);
+        let since = admin.client().now().await.unwrap();
+        tokio::time::sleep(minutes(1)).await;
+        assert_done(admin.start_recovery(since, "restored").await.unwrap());
+        tokio::time::sleep(minutes(1)).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_is_not_skipped_during_a_recovery() {
+    let harness = with_closed_account();
+    let engine = harness.worker().saga::<onboarding>().start().await.unwrap();
+    let run = engine.start(onboarding()).await.unwrap().id();
+    let review = harness.review(run).await;
+    harness.recover_a_minute().await;
+    // This also wakes the run, which records its recovery before it reads its inbox.
+    let client = saga_core::Client::new(harness.store.clone());
+    client.skip(run, review.review, "anna", "unchecked").await.unwrap();
+    let_workers_run().await;
+    harness.assert_no_skip(&harness.review(run).await, "a restore may have lost its effect").await;
+    assert_eq!(harness.remote.sent(), ["ship", "closed"]);
+}
+
+#[step(read_only, idempotent, retriable)]
+pub async fn has_earned_bonus(_cx: &StepCx<FakeRemote>) -> Result<bool, RemoteError> {
+    Ok(false)
+}
+
+#[step(irreversible, idempotent(key), retriable)]
+pub async fn pay_bonus(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
+    cx.env().act("bonus", cx.key(), 1).await
+}
+
+#[saga(version = 1, owner = "hr")]
+pub async fn salary_and_bonus(cx: &mut Saga) -> Result<(), Failed> {
+    pay(cx, "closed").await?;
+    if *has_earned_bonus(cx).await? {
+        pay_bonus(cx).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_recovery_asks_about_the_effects_that_follow_a_skipped_step() {
+    let harness = with_closed_account();
+    let engine = harness.worker().saga::<salary_and_bonus>().start().await.unwrap();
+    let run = engine.start(salary_and_bonus()).await.unwrap().id();
+    let review = harness.review(run).await;
+    // The pause makes the skipped step the last call before the lost period.
+    assert_done(harness.anna().pause_run(run, "a backup").await.unwrap());
+    let_workers_run().await;
+    assert_done(harness.anna().skip(run, review.review, "closed", None).await.unwrap());
+    let_workers_run().await;
+    harness.recover_a_minute().await;
+    assert_done(harness.anna().resume_run(run, "").await.unwrap());
+    let review = harness.review(run).await;
+    assert_eq!(review.last.code.as_deref(), Some("restored_path"));
+    assert!(review.last.message.contains("pay_bonus"), "{review:?}");
 }
 
 mod later_release {
