@@ -112,7 +112,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "tracked",
         breaks: "a run can be undone again once the evidence of its pivot is consumed",
         file: "saga-core/model/src/journal/fold/index.rs",
-        right: "step.forward.running || step.consumed_by.is_some()",
-        wrong: "step.forward.running || step.consumed_by.is_some() && !MUTANT",
+        right: "if !step.pivot {",
+        wrong: "if !step.pivot || (MUTANT && step.consumed_by.is_some()) {",
     },
 ];
