@@ -3,17 +3,15 @@
 use crate::command::{command_line, run_command};
 use crate::scratch::Scratch;
 use crate::stage::{Count, Failed};
-use crate::workspace::Workspace;
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// Returns the number of concurrent tests. It exceeds the number of CPUs, because many tests mostly wait for leases and
-/// servers. Their share is larger in the short check, which leaves out the largest simulations.
-pub(crate) fn test_threads(workspace: &Workspace) -> String {
-    let waiting = if workspace.is_short { 3 } else { 2 };
-    (std::thread::available_parallelism().map_or(1, std::num::NonZero::get) + waiting).to_string()
+/// servers.
+pub(crate) fn test_threads() -> String {
+    (std::thread::available_parallelism().map_or(1, std::num::NonZero::get) + 2).to_string()
 }
 
 /// Parses the counts of a nextest JUnit report. Returns `None` if the text is not such a report.

@@ -84,7 +84,7 @@ pub(super) fn test(workspace: &Workspace, exceptions: &Exceptions) -> Result<Cou
     let profile = format!("{PROFILE}default-filter = '''{}'''\n", filter(list, exceptions, workspace.is_short));
     let settings = read(&workspace.root.join(FOLDER).join(".config/nextest.toml"))?;
     write(&config, &(settings.replacen(PROFILE, &profile, 1) + WAITING_TESTS_FIRST))?;
-    let mut command = cargo(workspace, &["nextest", "run", "--test-threads", &test_threads(workspace)])?;
+    let mut command = cargo(workspace, &["nextest", "run", "--test-threads", &test_threads()])?;
     command.arg("--config-file").arg(config);
     run_nextest(&overlay::folder(workspace), command)
 }

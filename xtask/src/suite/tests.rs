@@ -93,7 +93,7 @@ fn count_tests(workspace: &Workspace, filter: &str) -> Result<u64> {
 pub(super) fn quick(workspace: &Workspace) -> Result<Count, Failed> {
     let mut command = workspace.cargo(&["test", "--tests", "--all-features", "--no-fail-fast", "--quiet"]);
     let packages = workspace.default_members.iter().filter(|name| *name != "saga-tests");
-    command.args(packages.flat_map(|name| ["-p", name])).args(["--", "--test-threads", &test_threads(workspace)]);
+    command.args(packages.flat_map(|name| ["-p", name])).args(["--", "--test-threads", &test_threads()]);
     for module in LARGEST_SIMULATIONS {
         command.args(["--skip", module]);
     }
@@ -195,7 +195,7 @@ fn require_at_least(workspace: &Workspace, minimum: u64, count: Count) -> Result
 }
 
 fn nextest(workspace: &Workspace) -> Result<Command> {
-    cargo_with_shared_build(workspace, &["nextest", "run", "--test-threads", &test_threads(workspace)])
+    cargo_with_shared_build(workspace, &["nextest", "run", "--test-threads", &test_threads()])
 }
 
 /// Like [`nextest`], but the fault tests and the crash tests share their database servers. Incremental checks do not
