@@ -1,6 +1,6 @@
 use saga_tests::prelude::*;
 
-#[step(no_undo, idempotent(key), once(coupon = code))]
+#[step(no_undo, idempotent, once(coupon = code))]
 pub async fn redeem(_cx: &StepCx<Gateway>, code: u32) -> Result<u32, Refused> {
     Ok(code)
 }
