@@ -130,7 +130,7 @@ impl Notifier {
     }
 
     pub(crate) fn record_starts(&self, operations: &[Operation]) {
-        self.local.record_starts(operations, Instant::now().into_std());
+        self.local.record_starts(operations.iter().filter_map(Operation::as_write), Instant::now().into_std());
     }
 
     pub(crate) fn updates(&self) -> RunUpdates {

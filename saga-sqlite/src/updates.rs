@@ -48,7 +48,7 @@ impl SharedUpdates {
     }
 
     pub(crate) fn record_starts(&self, operations: &[Operation]) {
-        self.local.record_starts(operations, Instant::now());
+        self.local.record_starts(operations.iter().filter_map(Operation::as_write), Instant::now());
     }
 
     /// Returns the channel, unless the file cannot be watched.

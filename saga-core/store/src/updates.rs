@@ -1,7 +1,6 @@
 //! Notifications that wake clients who wait for a run. They are hints, and affect only latency.
 
 use super::writes::{Append, InboxKind, Write};
-use crate::backend::Operation;
 use saga_model::run::RunId;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -140,10 +139,10 @@ impl Wakeups {
         }
     }
 
-    /// Records the runs that these operations start.
-    pub fn record_starts(&self, operations: &[Operation], now: Instant) {
-        for operation in operations {
-            if let Some(Write::Create(new)) = operation.as_write() {
+    /// Records the runs that these writes start.
+    pub fn record_starts<'a>(&self, writes: impl Iterator<Item = &'a Write>, now: Instant) {
+        for write in writes {
+            if let Write::Create(new) = write {
                 self.young_runs(now).push_back((now, new.run));
             }
         }
