@@ -1,6 +1,6 @@
 //! Notifications that wake clients who wait for a run. They are hints, and affect only latency.
 
-use super::writes::{Append, InboxKind, Write};
+use super::writes::{Append, InboxKind, RelatedWrite, Write};
 use saga_model::run::RunId;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -139,11 +139,19 @@ impl Wakeups {
         }
     }
 
-    /// Records the runs that these writes start.
+    /// Records the runs that these writes start, including children.
     pub fn record_starts<'a>(&self, writes: impl Iterator<Item = &'a Write>, now: Instant) {
         for write in writes {
-            if let Write::Create(new) = write {
-                self.young_runs(now).push_back((now, new.run));
+            match write {
+                Write::Create(new) => self.young_runs(now).push_back((now, new.run)),
+                Write::Append(append) => {
+                    for related in &append.relatives {
+                        if let RelatedWrite::Begin(new) = related {
+                            self.young_runs(now).push_back((now, new.run));
+                        }
+                    }
+                }
+                Write::Post(_) => {}
             }
         }
     }
