@@ -4,6 +4,7 @@
 
 mod bindings;
 mod branches;
+mod call_values;
 mod calls;
 mod conditional;
 mod desugar;
@@ -14,6 +15,7 @@ mod inline_errors;
 mod jumps;
 mod krate;
 mod mutations;
+mod outer_results;
 mod parameters;
 mod patterns;
 mod saga;

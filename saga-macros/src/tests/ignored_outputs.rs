@@ -49,7 +49,19 @@ fn a_test_of_only_the_outer_result_of_or_duplicate_is_an_error() {
         "if pay(cx).or_duplicate().await.map_err(f).is_err() { return Ok(()); }",
         "if let Ok(_) = pay(cx).or_duplicate().await { win(); }",
         "match pay(cx).or_duplicate().await { Ok(_) => win(), Err(_) => lose() }",
+        "match pay(cx).or_duplicate().await { Ok(_) if is_open() => win(), other => log(other) }",
+        "let Ok(..) = pay(cx).or_duplicate().await else { return Ok(()) };",
     ] {
         assert_eq!(read(body).1, 1, "{body}");
+    }
+}
+
+#[test]
+fn an_arm_for_the_inner_result_makes_a_later_catch_all_correct() {
+    for body in [
+        "match pay(cx).or_duplicate().await { Ok(Err(_)) => lose(), Ok(_) => win(), Err(_) => lose() }",
+        "match pay(cx).or_duplicate().await { Ok(Ok(paid)) => win(*paid), Ok(_) | Err(_) => lose() }",
+    ] {
+        assert_eq!(read(body).1, 0, "{body}");
     }
 }

@@ -6,9 +6,8 @@
 
 use super::Walk;
 use super::evidence::Holds;
-use crate::model::calls::{before_or_duplicate, plain};
+use crate::model::call_values::CallValue;
 use crate::model::graph::{Exit, Frontier, On, Outcome};
-use crate::syntax::is_one_of;
 use syn::{Expr, ExprAwait};
 
 impl Walk<'_> {
@@ -29,20 +28,10 @@ impl Walk<'_> {
 
 /// Returns the outcome of `operand?`, where `passed` are the exits on which the operand is `Ok`.
 pub(super) fn after_try(operand: &Expr, passed: Frontier) -> Outcome {
-    if !is_call_or_duplicate(operand) {
+    let may_be_duplicate = CallValue::of(operand).is_some_and(|value| value.is_ok_for_duplicate());
+    if !may_be_duplicate {
         return Outcome::unknown(passed);
     }
     let (ok, err) = passed.into_iter().partition(|exit| exit.on == On::Done);
     Outcome { ok, err, other: Vec::new() }
-}
-
-/// Returns whether the expression has the `Ok` value of a call with `.or_duplicate()`.
-fn is_call_or_duplicate(expr: &Expr) -> bool {
-    match plain(expr) {
-        Expr::Await(wait) => before_or_duplicate(wait).is_some(),
-        Expr::MethodCall(call) => {
-            is_one_of(&call.method, &["map_err", "inspect_err"]) && is_call_or_duplicate(&call.receiver)
-        }
-        _ => false,
-    }
 }
