@@ -21,7 +21,9 @@ use crate::{grants, mutation, query, registers, workers};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::backlog::Backlog;
 use saga_store::backend::{Backend, Job, JobOutput, Mutation, Operation, Outcome, Query, Responder, Rows, TypedQuery};
-use saga_store::{Claim, Claimed, ClaimedRuns, Clock, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
+use saga_store::{
+    Claim, Claimed, ClaimedRuns, Clock, Lease, Refused, RunUpdates, StoreError, StoreFuture, Wakeups, WorkerId,
+};
 use sqlx::postgres::PgRow;
 use sqlx::{Connection, PgConnection};
 use std::collections::HashSet;
@@ -333,9 +335,6 @@ impl Backend for PgBackend {
     }
 
     fn commit(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
-        if let Some(notifier) = &self.notifier {
-            notifier.record_starts(&operations);
-        }
         Box::pin(self.writer.perform(operations.into_iter().map(Arc::new).collect()))
     }
 
@@ -348,6 +347,10 @@ impl Backend for PgBackend {
             return None;
         }
         self.notifier.as_ref().map(Notifier::updates)
+    }
+
+    fn wakeups(&self) -> Option<&Wakeups> {
+        self.notifier.as_ref().map(Notifier::wakeups)
     }
 
     fn publish(&self, runs: &[RunId]) {

@@ -9,7 +9,6 @@ use crate::servers::{Primary, Servers};
 use crate::session::Session;
 use crate::statements::Statement;
 use saga_model::run::RunId;
-use saga_store::backend::Operation;
 use saga_store::{RunUpdates, Wakeups};
 use sqlx::postgres::{PgListener, PgNotification, PgPoolOptions};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -119,7 +118,7 @@ impl Notifier {
         if runs.is_empty() {
             return;
         }
-        let awaited = self.local.notify_updated(runs, Instant::now().into_std());
+        let awaited = self.local.notify_updated(runs);
         if !awaited.is_empty() {
             let pending = &mut locked(&self.pending).runs;
             // Keep one run more than the limit, which marks the overflow.
@@ -129,8 +128,8 @@ impl Notifier {
         }
     }
 
-    pub(crate) fn record_starts(&self, operations: &[Operation]) {
-        self.local.record_starts(operations.iter().filter_map(Operation::as_write), Instant::now().into_std());
+    pub(crate) fn wakeups(&self) -> &Wakeups {
+        &self.local
     }
 
     pub(crate) fn updates(&self) -> RunUpdates {

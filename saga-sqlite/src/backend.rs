@@ -16,7 +16,7 @@ use saga_store::backend::{
     run_blocking,
 };
 use saga_store::working::Changes;
-use saga_store::{Claim, Claimed, Clock, Lease, Pace, Refused, RunUpdates, StoreFuture, WorkerId};
+use saga_store::{Claim, Claimed, Clock, Lease, Pace, Refused, RunUpdates, StoreFuture, Wakeups, WorkerId};
 use std::future::ready;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -142,7 +142,6 @@ impl Backend for SqliteBackend {
     }
 
     fn commit(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
-        self.updates.record_starts(&operations);
         Box::pin(async move {
             // Keep a reference until the job is done, so that this task frees the operations, not the writer thread.
             let operations = Arc::new(operations);
@@ -157,6 +156,10 @@ impl Backend for SqliteBackend {
 
     fn updates(&self) -> Option<RunUpdates> {
         self.updates.channel()
+    }
+
+    fn wakeups(&self) -> Option<&Wakeups> {
+        Some(self.updates.wakeups())
     }
 
     fn publish(&self, runs: &[RunId]) {

@@ -7,13 +7,12 @@
 use crate::options::{Location, with_suffix};
 use notify::{RecommendedWatcher, RecursiveMode, Watcher};
 use saga_model::run::RunId;
-use saga_store::backend::Operation;
 use saga_store::{RunUpdates, Wakeups};
 use std::fs::OpenOptions;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Arc, OnceLock};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// The pause after each notification. Those that arrive during it are coalesced.
 const PAUSE: Duration = Duration::from_millis(1);
@@ -39,7 +38,7 @@ impl SharedUpdates {
         if runs.is_empty() {
             return;
         }
-        let awaited = self.local.notify_updated(runs, Instant::now());
+        let awaited = self.local.notify_updated(runs);
         if !awaited.is_empty()
             && let Some(news) = &self.news
         {
@@ -47,8 +46,8 @@ impl SharedUpdates {
         }
     }
 
-    pub(crate) fn record_starts(&self, operations: &[Operation]) {
-        self.local.record_starts(operations.iter().filter_map(Operation::as_write), Instant::now());
+    pub(crate) fn wakeups(&self) -> &Wakeups {
+        &self.local
     }
 
     /// Returns the channel, unless the file cannot be watched.

@@ -7,8 +7,8 @@ use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::backend::{Backend, Job, JobOutput, Kernel, Mutation, Query, Rows};
 use saga_store::{
     Append, Capability, Change, Changed, Claim, Claimed, InboxPost, LabelFilter, Lease, ManualClock, MemoryBackend,
-    MemoryStore, NewEntry, NewRun, OperatorStore, Page, Refused, RunFilter, RunPages, RunQuery, Store, StoreFuture,
-    WorkerId, Write,
+    MemoryStore, NewEntry, NewRun, OperatorStore, Page, Refused, RelatedWrite, RunFilter, RunPages, RunQuery, Store,
+    StoreFuture, Wakeups, WorkerId, Write,
 };
 use saga_store_suite::requests::{append, audit_record, entry, head_in, new_run, signal};
 use saga_store_suite::{Fresh, MinimalStore, run};
@@ -18,7 +18,7 @@ use std::time::Duration;
 /// A backend without fast paths. Like a constraint, it rejects every transaction that mentions the key `poison`.
 ///
 /// If a run has the key `endless`, its next turn starts after every query, as it might on a busy worker.
-struct Plain(MemoryBackend);
+struct Plain(MemoryBackend, Wakeups);
 
 impl Backend for Plain {
     fn now(&self) -> StoreFuture<'_, Timestamp> {
@@ -56,6 +56,10 @@ impl Backend for Plain {
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
         self.0.renew(worker, lease)
     }
+
+    fn wakeups(&self) -> Option<&Wakeups> {
+        Some(&self.1)
+    }
 }
 
 fn leased(key: &str) -> NewRun {
@@ -69,7 +73,7 @@ async fn next_turn(store: &dyn Store, last: Append) {
 
 fn plain() -> (Kernel<Plain>, ManualClock) {
     let clock = ManualClock::at(Fresh::START);
-    (Kernel::new(Plain(MemoryBackend::new(clock.clone()))), clock)
+    (Kernel::new(Plain(MemoryBackend::new(clock.clone()), Wakeups::default())), clock)
 }
 
 fn memory() -> (MemoryStore, ManualClock) {
@@ -216,4 +220,18 @@ async fn runs_that_leave_or_join_the_list_hide_no_others() {
         let store: &dyn Store = if has_keyset { &memory } else { &minimal };
         assert_eq!(walk(store, change).await.0.len(), 5_000, "{has_keyset} {leaving}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn other_processes_hear_of_every_run_but_those_that_have_just_started_here() {
+    let (store, _) = plain();
+    let (parent, child, elsewhere) = (new_run("parent"), new_run("child"), new_run("elsewhere"));
+    let runs = [parent.run, child.run, elsewhere.run];
+    let starts_child = Append { relatives: vec![RelatedWrite::Begin(Box::new(child))], ..append(parent.run, 1) };
+    store.commit(vec![Write::Create(parent), Write::Append(starts_child)]).await.unwrap();
+
+    let wakeups = &store.backend().1;
+    assert_eq!(wakeups.notify_updated(&runs), [elsewhere.run]);
+    tokio::time::advance(Duration::from_millis(100)).await;
+    assert_eq!(wakeups.notify_updated(&runs), runs);
 }

@@ -4,8 +4,9 @@ use super::writes::{Append, InboxKind, RelatedWrite, Write};
 use saga_model::run::RunId;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::{broadcast, watch};
+use tokio::time::Instant;
 
 /// The number of notifications buffered per listener. After an overflow, a listener treats every run as changed.
 const CAPACITY: usize = 64;
@@ -139,27 +140,30 @@ impl Wakeups {
         }
     }
 
-    /// Records the runs that these writes start, including children.
-    pub fn record_starts<'a>(&self, writes: impl Iterator<Item = &'a Write>, now: Instant) {
-        for write in writes {
-            match write {
-                Write::Create(new) => self.young_runs(now).push_back((now, new.run)),
-                Write::Append(append) => {
-                    for related in &append.relatives {
-                        if let RelatedWrite::Begin(new) = related {
-                            self.young_runs(now).push_back((now, new.run));
-                        }
+    /// Records the runs that this write starts, including children.
+    pub(crate) fn record_starts(&self, write: &Write) {
+        match write {
+            Write::Create(new) => self.record_start(new.run),
+            Write::Append(append) => {
+                for related in &append.relatives {
+                    if let RelatedWrite::Begin(new) = related {
+                        self.record_start(new.run);
                     }
                 }
-                Write::Post(_) => {}
             }
+            Write::Post(_) => {}
         }
     }
 
+    fn record_start(&self, run: RunId) {
+        let now = Instant::now();
+        self.young_runs(now).push_back((now, run));
+    }
+
     /// Announces updated runs in this process, and returns those that another process may be waiting for.
-    pub fn notify_updated(&self, runs: &[RunId], now: Instant) -> Vec<RunId> {
+    pub fn notify_updated(&self, runs: &[RunId]) -> Vec<RunId> {
         self.updates.tell(runs);
-        let young = self.young_runs(now);
+        let young = self.young_runs(Instant::now());
         let is_young = |run: &RunId| young.iter().rev().any(|(_, started)| started == run);
         runs.iter().copied().filter(|run| !is_young(run)).collect()
     }
@@ -168,20 +172,5 @@ impl Wakeups {
         let mut young = self.young.lock().unwrap_or_else(PoisonError::into_inner);
         while young.pop_front_if(|(started, _)| *started + YOUNG <= now).is_some() {}
         young
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn other_processes_hear_of_every_run_but_those_that_have_just_started_here() {
-        let (wakeups, started) = (Wakeups::default(), Instant::now());
-        // Like the ID of a child, or of a start with a key, these have no timestamp.
-        let [here, elsewhere] = [1, 2].map(|bits| RunId(uuid::Uuid::from_u128(bits)));
-        wakeups.young_runs(started).push_back((started, here));
-        assert_eq!(wakeups.notify_updated(&[here, elsewhere], started + YOUNG / 2), [elsewhere]);
-        assert_eq!(wakeups.notify_updated(&[here, elsewhere], started + YOUNG), [here, elsewhere]);
     }
 }

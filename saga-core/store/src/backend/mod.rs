@@ -24,7 +24,7 @@ pub use query::{Load, OpenReview, Query, Rows, SEARCHED_KINDS};
 pub use typed::{Responder, TypedLoad, TypedQuery};
 
 use crate::working::Changes;
-use crate::{Claim, Claimed, ClaimedRuns, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
+use crate::{Claim, Claimed, ClaimedRuns, Lease, Refused, RunUpdates, StoreError, StoreFuture, Wakeups, WorkerId};
 use saga_model::run::{RunId, Timestamp};
 use std::fmt;
 use std::pin::{Pin, pin};
@@ -105,6 +105,12 @@ pub trait Backend: Send + Sync + 'static {
     /// Announces that a commit has changed these runs. Delivery is best effort.
     fn publish(&self, runs: &[RunId]) {
         let _ = runs;
+    }
+
+    /// Returns the wakeups that the kernel tells of each start, if [`Backend::publish`] uses any.
+    #[doc(hidden)]
+    fn wakeups(&self) -> Option<&Wakeups> {
+        None
     }
 
     /// Completes when a commit may have made runs due: see [`Changes::earliest_due`]. It is only a hint, and the

@@ -406,7 +406,14 @@ impl<B: Backend> OperationStore for Kernel<B> {
         if operations.is_empty() {
             return Box::pin(ready(Ok(Vec::new())));
         }
-        let updated: Vec<RunId> = operations.iter().filter_map(Operation::as_write).filter_map(updated_run).collect();
+        let wakeups = self.backend.wakeups();
+        let mut updated = Vec::new();
+        for write in operations.iter().filter_map(Operation::as_write) {
+            updated.extend(updated_run(write));
+            if let Some(wakeups) = wakeups {
+                wakeups.record_starts(write);
+            }
+        }
         then(self.backend.commit(operations), move |results| {
             self.backend.publish(&updated);
             Ok(results)
