@@ -405,7 +405,7 @@ impl Builder<'_> {
             (action, _) => (action, format!("in review ({})", review.reason.name().replace('_', " "))),
         };
         // A new run sends every step again. After a pivot there is no new run, and only this step is repeated.
-        let is_past_pivot = run.is_some_and(|run| run.steps().any(|(call, step)| step.pivot && run.has_passed(call)));
+        let is_past_pivot = run.is_some_and(Run::has_confirmed_pivot);
         let restarts = *self.operation == BatchOperation::MarkAndRestart && !is_past_pivot;
         let affects_whole_run = restarts || action == Some(Action::Abandon);
         let calls = if affects_whole_run { None } else { review.call.map(|call| vec![call]) };

@@ -32,8 +32,8 @@ impl Run {
         let may_exist = step.may_have_an_effect() || step.forward.running || step.consumed_by.is_some();
         // An operator skips the shipment of a paid order. The body continues as after its pivot, so the deadline must not
         // refund the order.
-        let is_behind_the_body = self.has_passed(call) && step.undone.is_none();
-        may_exist || is_behind_the_body
+        let body_has_passed_it = self.has_passed(call) && step.undone.is_none();
+        may_exist || body_has_passed_it
     }
 
     /// Records the time of each call and result that the entry has added, and that of an unwind, a review or a hold.

@@ -164,7 +164,8 @@ impl Run {
     }
 
     /// Returns whether the body has passed a pivot. Until then, the pivot may fail, and the run then unwinds.
-    pub(crate) fn has_confirmed_pivot(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_confirmed_pivot(&self) -> bool {
         self.index.pivots.iter().any(|call| self.has_passed(call))
     }
 
