@@ -25,11 +25,13 @@ pub(crate) fn table(context: &RequestContext, details: &RunDetails, name: &str, 
 
 /// Returns the CSS class for the state of an effect.
 fn colour(state: &str) -> &'static str {
-    match state {
+    // A detail may follow a comma, as in "not applied, skipped".
+    let effect = state.split_once(',').map_or(state, |(effect, _)| effect);
+    match effect {
         "unknown" => "review",
         "attempting" | "running as a child" => "running",
         "undone" | "undone by hand" => "cancelled",
-        "not applied" | "not applied, skipped" | "not applied, duplicate" | "not sent" => "refused",
+        "not applied" | "not sent" => "refused",
         _ => "completed",
     }
 }

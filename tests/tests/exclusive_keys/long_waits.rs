@@ -90,6 +90,7 @@ async fn a_review_shows_the_cycle_of_transfers_and_one_decision_resolves_it() {
         assert_eq!(reviews.len(), size as usize);
         let ReviewRow { run, review, last, .. } = &reviews[0];
         assert!(last.message.starts_with("deadlock"), "{}", last.message);
+        assert!(last.message.contains("Compensate only one waiting run"), "{}", last.message);
         for named in transfers.iter().map(|run| run.id()).chain(reviews.iter().map(|review| review.run)) {
             assert!(last.message.contains(&named.to_string()), "{}", last.message);
         }

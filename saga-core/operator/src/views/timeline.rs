@@ -171,8 +171,6 @@ struct Rows {
     rows: Vec<Row>,
     index: BTreeMap<Subject, usize>,
     attempted: BTreeSet<CallNumber>,
-    /// The text for each finished wait before a first attempt, unless that was a wait for a permit.
-    waits: BTreeMap<CallNumber, &'static str>,
     /// The outcomes of steps that are not in their rows yet.
     settled: BTreeMap<CallNumber, Settled>,
     /// The open blocking review, with its call.
@@ -285,11 +283,7 @@ impl Rows {
                 }
             }
             Entry::StepQueued { call } => {
-                let has_claim = run.claim(call).is_some();
-                if has_claim {
-                    self.waits.insert(call, "waited for its claim");
-                }
-                let text = if has_claim { "waits for its claim" } else { "waits for a permit" };
+                let text = if run.claim(call).is_some() { "waits for its claim" } else { "waits for a permit" };
                 self.open(Subject::Step(call), Activity::Wait, at, text);
             }
             // A row has one wait, before its first attempt. A later wait shows as the gap after a backoff.
@@ -297,7 +291,6 @@ impl Rows {
                 let queued = self.get(Subject::Step(hold.call)).and_then(|row| row.periods.first_mut());
                 if let Some(wait) = queued.filter(|period| period.activity == Activity::Wait) {
                     "waits at its circuit breaker".clone_into(&mut wait.text);
-                    self.waits.insert(hold.call, "waited at its circuit breaker");
                 }
             }
             Entry::DuplicateFound { call, .. } => self.close(Subject::Step(call), at, "already done"),
@@ -373,10 +366,12 @@ impl Rows {
     /// Ends a step's wait for its first attempt, and adds a period for each attempt and each backoff.
     fn add_attempts(&mut self, call: CallNumber, attempts: &[AttemptView]) {
         let reviews = Vec::from_iter(self.reviewed.iter().filter(|(about, _)| *about == Some(call)).map(|(_, at)| *at));
-        let wait = self.waits.get(&call).copied().unwrap_or("waited for a permit");
         let settled = self.settled.remove(&call);
         let Some(row) = self.get(Subject::Step(call)) else { return };
-        row.close(attempts[0].began, wait);
+        if let Some(wait) = row.periods.iter().find(|period| period.to.is_none()) {
+            let past_tense = wait.text.replacen("waits", "waited", 1);
+            row.close(attempts[0].began, &past_tense);
+        }
         for (index, attempt) in attempts.iter().enumerate() {
             let next = attempts.get(index + 1).map(|next| next.began);
             row.periods.push(attempt_period(attempt, next));
