@@ -213,7 +213,12 @@ impl Chooser {
     }
 
     pub(crate) fn has_had_event(&self) -> bool {
-        self.has_taken(|choice| choice.cost().events > 0)
+        self.has_had_event_since(0)
+    }
+
+    /// Whether an event was chosen after the first `choice_points`.
+    pub(crate) fn has_had_event_since(&self, choice_points: usize) -> bool {
+        self.inner().visited.iter().skip(choice_points).any(|visited| visited.taken.cost().events > 0)
     }
 
     /// Marks the worker as dead from outside its own tasks, as after a clean stop or a restore.

@@ -44,9 +44,6 @@ use tokio::runtime::Handle;
 /// The most choice points in one execution. The cost of the search grows with the square of their number.
 pub(crate) const MAX_CHOICE_POINTS: usize = 1_000;
 
-/// How long to wait for late requests after all runs are idle.
-const DRAIN_TIME: Duration = Duration::from_secs(3_600);
-
 /// The workers count as idle after this long without a commit. An attempt without a fault takes less time.
 const IDLE: Duration = Duration::from_millis(5);
 
@@ -260,6 +257,7 @@ impl<'a> Driver<'a> {
             let next = if self.context.has_events { self.next_with_events().await } else { Ok(self.next().await) };
             match next.map_err(first_violation)? {
                 Next::End if self.restore_or_recover().await? => self.fleet.poll_now(),
+                Next::End if super::drain::is_interrupted(&self.context).await => self.fleet.poll_now(),
                 Next::End => return self.check_end().await.map_err(first_violation),
                 Next::Sleep(at_most) if chooser.pruned_at().is_none() => tokio::select! {
                     biased;
@@ -528,9 +526,6 @@ impl<'a> Driver<'a> {
     }
 
     async fn check_end(&self) -> Result<ScheduleEnd, String> {
-        // Let all late requests arrive, so that the checks see their effects.
-        let last_arrival = self.context.record().faults.in_progress().map(|(_, until)| until).max();
-        tokio::time::sleep_until(last_arrival.unwrap_or_else(tokio::time::Instant::now) + DRAIN_TIME).await;
         let context = &*self.context;
         let setup = &self.simulation.setup;
         let runs = context.runs().await;

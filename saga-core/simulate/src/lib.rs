@@ -21,6 +21,7 @@ mod choice;
 mod chooser;
 mod context;
 mod coverage;
+mod drain;
 mod driver;
 mod events;
 mod executed;

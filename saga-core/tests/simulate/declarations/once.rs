@@ -36,6 +36,14 @@ fn accepting_the_effect_of_the_holder_does_not_override_a_cancel() {
     assert_reaches(&summary, &["keep"], &["cancelled, there: nothing"]);
 }
 
+/// A frozen worker resumes after another one has completed the run, and the competitor starts at its late commit.
+#[test]
+fn a_competitor_that_starts_after_the_run_has_ended_is_executed() {
+    let setup = explore(|| payout(7)).events(2).faults(1);
+    let summary = setup.replay("v3 0=separate-claims 2=freeze 9=compete").unwrap();
+    assert_reaches(&summary, &["compete"], &["completed, there: wire"]);
+}
+
 #[test]
 fn a_claim_survives_adoption_and_archiving() {
     assert_reaches(&explore(|| payout(7)).events(2).faults(0).prove(), &["archive", "adopt", "abandon"], &[]);
