@@ -107,6 +107,16 @@ pub async fn late_refund(cx: &mut Saga) -> Result<(), SagaError> {
     Err(SagaError::Declined)
 }
 
+/// A sale that is not shipped opens a review, in which an operator may abandon the run and take over its refund.
+#[saga(version = 1, owner = "shop", keeps(charge if announce))]
+pub async fn abandoned_sale(cx: &mut Saga, ships: bool) -> Result<(), SagaError> {
+    let is_first = matches!(charge(cx).or_duplicate().await, Ok(Ok(_)));
+    if is_first && ships {
+        announce(cx).await?;
+    }
+    Ok(())
+}
+
 /// Its two claims cannot share a commit, so each is written to its register separately.
 #[saga(version = 1, owner = "shop")]
 pub async fn mailed_bill(cx: &mut Saga) -> Result<(u64, u64), SagaError> {

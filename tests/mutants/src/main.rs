@@ -19,7 +19,9 @@ use combined::{
     converted, deposit, deposits, expiring, payout, pickup, prepaid, queued, released, throttled, timed_payout, v1,
 };
 use declared::wrapped::{undone_too_late, unpaid};
-use declared::{bill, bills, forgetful, late_refund, mailed_bill, order, refunded, reminders, tracked, unshipped};
+use declared::{
+    abandoned_sale, bill, bills, forgetful, late_refund, mailed_bill, order, refunded, reminders, tracked, unshipped,
+};
 use deployed::{has_right_amounts, new, old};
 use failing::{checkout, cluster, database, queue, tenant, wire};
 use key_forms::{reformatted, returned};
@@ -100,6 +102,9 @@ const EXPLORATIONS: &[Exploration] = &[
     ("bill", || explore(bill).environment(World::clone).events(2).faults(0).run()),
     ("refunded", || explore(refunded).environment(World::clone).everything().faults(1).run()),
     ("late_refund", || explore(late_refund).environment(World::clone).everything().faults(0).run()),
+    ("abandoned_sale", || {
+        explore(|| abandoned_sale(false)).environment(World::clone).allow_violation_reviews().events(2).faults(0).run()
+    }),
     ("bills", || {
         let setup = explore(bills).environment(World::clone).child::<mailed_bill>().allow_violation_reviews();
         setup.faults(1).run()

@@ -190,6 +190,29 @@ async fn a_later_turn_passes_the_salaries_of_another_run_and_of_an_earlier_turn(
     assert_eq!(harness.all_reviews().await, []);
 }
 
+#[saga(version = 1, owner = "hr")]
+pub async fn delegated_payroll(cx: &mut Saga, people: u32) -> Result<u32, Failed> {
+    child(cx, payroll(people)).await.map_err(flatten)
+}
+
+#[tokio::test(start_paused = true)]
+async fn salaries_that_an_abandoned_child_has_paid_need_no_decision_in_a_later_turn() {
+    let harness = Harness::new();
+    harness.remote.script("salary", &[Act::Apply, Act::Apply, Act::Refuse]);
+    let builder = harness.worker().saga::<payroll>().saga::<delegated_payroll>().saga::<payroll_in_turns>();
+    let engine = builder.start().await.unwrap();
+    engine.start(delegated_payroll(5)).await.unwrap();
+    let_workers_run().await;
+    let review = harness.all_reviews().await.remove(0);
+    let root = harness.person("root", Role::Admin);
+    assert_done(root.decide(review.run, review.review, Decision::Abandon, "a wrong list", None).await.unwrap());
+    let_workers_run().await;
+
+    let reviews = harness.all_reviews().await.len();
+    assert_eq!(outcome!(engine.start(payroll_in_turns(vec![0, 1, 3], 0)).await.unwrap()), RunOutcome::Completed(1));
+    assert_eq!((harness.remote.made("salary"), harness.all_reviews().await.len()), (3, reviews));
+}
+
 #[tokio::test(start_paused = true)]
 async fn children_that_are_started_again_charge_only_the_missed_invoice() {
     let harness = Harness::new();
@@ -255,7 +278,10 @@ async fn a_call_is_sent_if_the_holder_unwinds_or_loses_a_race_after_its_pivot() 
             engine.start(race_after_pivot()).await.unwrap().id()
         };
         let_workers_run().await;
-        assert_eq!(outcome!(engine.start(bill(1)).await.unwrap()), RunOutcome::Completed(true), "after {first}");
+        let second = engine.start(bill(1)).await.unwrap();
+        assert_eq!(outcome!(second), RunOutcome::Completed(true), "after {first}");
+        let view = harness.anna().run_view(second.id(), true).await.unwrap();
+        assert_eq!(view.timeline[0].periods[0].text, "waited for its claim");
         assert_eq!((harness.remote.count("charge"), harness.remote.count("refund")), (2, 1));
         assert_eq!(harness.all_reviews().await, []);
     }

@@ -4,6 +4,8 @@ use crate::context::Context;
 use crate::record::{Call, Generation};
 use crate::runs::Runs;
 use saga_engine::authoring::InputReader;
+use saga_model::contract::Reversibility;
+use saga_model::decide::State;
 use saga_model::journal::{ClaimStatus, Holder, Run};
 use saga_model::run::CallNumber;
 use saga_store::{Append, Due, LeaseAction};
@@ -19,10 +21,10 @@ pub(crate) fn check(context: &Context, runs: &Runs) -> Option<String> {
     for run in runs.iter() {
         for (call, step) in run.steps() {
             if let Some(holder) = run.duplicate_of(call)
-                && lacks_effect(runs, holder)
+                && lacks_effect(context, runs, holder)
             {
                 let duplicate = format!("`{}` ({call}) of run {}", step.step, run.position);
-                return Some(format!("{duplicate} was answered as a duplicate, but the other effect does not exist"));
+                return Some(format!("{duplicate} was answered as a duplicate, but the other effect may not exist"));
             }
             let Some((name, once_key)) = once_key_of_effect(context, run, call) else { continue };
             let effect = format!("`{}` ({call}) of run {}", step.step, run.position);
@@ -34,14 +36,19 @@ pub(crate) fn check(context: &Context, runs: &Runs) -> Option<String> {
     None
 }
 
-/// Whether the effect of a duplicate's holder was never confirmed, or its run has undone it without an operator.
-fn lacks_effect(runs: &Runs, holder: Holder) -> bool {
+/// Whether the effect of a duplicate's holder was never confirmed, or may be gone without anybody being told.
+fn lacks_effect(context: &Context, runs: &Runs, holder: Holder) -> bool {
     let Some(run) = runs.by_id(holder.run) else { return false };
     let Some(step) = run.step(holder.call) else { return false };
     // After the pivot, only a rewind or a decision about a leftover undoes a final effect.
     let is_up_to_operator = run.is_rewound(holder.call) || (run.past_pivot() && !run.reviews.is_empty());
     let is_undone = step.undone.is_some() && !is_up_to_operator;
-    is_undone || step.output().is_none()
+    // An operator abandons an order before its pivot, and refunds its payment by hand.
+    let has_undo = context
+        .contract(run, holder.call)
+        .is_some_and(|contract| matches!(contract.reversibility, Reversibility::Compensable { .. }));
+    let is_undone_by_hand = has_undo && run.row.state == State::Abandoned && !run.has_confirmed_pivot();
+    is_undone || is_undone_by_hand || step.output().is_none()
 }
 
 /// Checks right after a step has taken effect, because an undo could hide a duplicate later.

@@ -67,4 +67,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
         right: "&& !in_progress && !can_unwind;",
         wrong: "&& !in_progress && (!can_unwind || MUTANT);",
     },
+    Mutant {
+        name: "duplicate_of_abandoned_effect",
+        saga: "abandoned_sale",
+        breaks: "`or_duplicate` trusts an effect whose undo an operator has taken over",
+        file: "saga-core/model/src/decide/attempts/once/holder.rs",
+        right: "&& !may_be_undone_by_hand",
+        wrong: "&& (!may_be_undone_by_hand || MUTANT)",
+    },
 ];
