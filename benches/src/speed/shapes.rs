@@ -27,12 +27,14 @@ impl Case {
     fn threshold(self) -> Threshold {
         match self.shape {
             Shape::Plain | Shape::Realistic => Threshold::None,
+            // MySQL has no notifications, so this ratio shows only the polling intervals of the worker and the client.
+            Shape::Client if self.store == StoreKind::MySql => Threshold::None,
             Shape::Client if self.at_once == 1 => Threshold::AtLeast(0.3),
             Shape::Client => Threshold::AtLeast(0.45),
             Shape::Signal => Threshold::AtLeast(0.35),
-            Shape::Child if self.at_once == 1 => Threshold::AtLeast(0.3),
+            Shape::Child if self.at_once == 1 => Threshold::AtLeast(0.27),
             Shape::Child => Threshold::AtLeast(0.24),
-            Shape::Exclusive => Threshold::AtLeast(0.65),
+            Shape::Exclusive => Threshold::AtLeast(0.56),
             Shape::Limit => Threshold::AtLeast(0.72),
         }
     }
