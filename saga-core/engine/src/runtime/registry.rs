@@ -446,6 +446,7 @@ impl Registry {
             |Declared { limit, has_keys }| (limit.name.to_owned(), LimitNotes { size: limit.into(), has_keys });
         let approvals = saga.definition.calls().filter(|(_, family)| family.has_approval);
         let writes = saga.definition.steps().into_iter().filter(|step| !step.is_read_only());
+        let provisional = saga.definition.steps().into_iter().filter(|step| step.is_provisional());
         let success_edges = (0..).zip(saga.definition.edges).filter(|(_, edge)| edge.on == On::Done);
         let is_skippable = |step: &&str| skip::is_skippable(saga.definition, saga.keeps, &saga.unused_outputs, step);
         // If another body has started the runs, it may have passed its parameters elsewhere, so they stay hidden.
@@ -471,6 +472,7 @@ impl Registry {
             lasting: saga.definition.lasting_by_call(),
             staying_in_children: saga.definition.staying_in_children(),
             approvals: approvals.map(|(name, _)| name.to_owned()).collect(),
+            provisional: provisional.map(|step| step.name.to_owned()).collect(),
             skippable: saga.unused_outputs.iter().copied().filter(is_skippable).map(str::to_owned).collect(),
             input: JsonShape::parameters(input),
             outputs: saga.steps.shapes(schemas).chain(children).collect(),

@@ -77,6 +77,9 @@ pub struct Values {
     /// The steps that declare `approval`, and the children that have such a step themselves or in a descendant.
     #[serde(default)]
     pub approvals: BTreeSet<String>,
+    /// The steps that declare `provisional`. Definitions of earlier releases do not say.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub provisional: BTreeSet<String>,
     /// The steps that an operator may skip after a refusal.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub skippable: BTreeSet<String>,
@@ -258,6 +261,7 @@ impl Values {
         values.lasting.extend(later.lasting);
         values.staying_in_children.extend(later.staying_in_children);
         values.approvals.extend(later.approvals);
+        values.provisional.extend(later.provisional);
         values.revealed = later.revealed;
         values.skippable = later.skippable;
         // The graph is that of the later version, whose body may also redact other values.
