@@ -1,5 +1,8 @@
 //! Assigns a role to each column. The user's choice takes precedence, then a built-in profile, then detection from the
 //! column names and the first rows.
+//!
+//! Only its name makes a column a direction, a type or a status. `DEBIT` under `Kartentyp` is a kind of card, for example,
+//! and not a refund. If such a column would change a line, [`unused_columns`](super::unused_columns) asks the user.
 
 use super::footers::{Footers, has_date};
 use super::header::{self, is_amount};
@@ -8,7 +11,6 @@ use super::providers::Profile;
 use super::text::{is_listed, normalize};
 use super::{currency, date, key, values};
 use crate::error::{Error, excerpt};
-use crate::meaning::Meaning;
 use crate::options::Options;
 use crate::role::Role;
 use crate::setting::Setting;
@@ -181,7 +183,7 @@ impl Finder<'_> {
         } else if self.columns.get(Role::Refund).is_some() {
             return Err(Error::Setting("`--refund-column` needs another column for `--amount-column`".to_owned()));
         }
-        self.find(Role::Direction, |finder| Ok(finder.direction()))?;
+        self.find(Role::Direction, |finder| Ok(finder.best(Name::Direction)))?;
         self.find(Role::Type, |finder| Ok(finder.best(Name::Type)))?;
         self.find(Role::Status, |finder| Ok(finder.statuses()))?;
         Ok(())
@@ -374,20 +376,8 @@ impl Finder<'_> {
         }
     }
 
-    /// Finds the direction column by its name, or else by its values. The values must include both a credit and a
-    /// debit, or all be longer than two characters: a column with only `C` or `D` could mean anything.
-    fn direction(&self) -> Vec<usize> {
-        let by_values = |column: usize| {
-            let has = |meaning| self.cells(column).any(|cell| values::direction(cell) == Some(meaning));
-            let has_both = has(Meaning::Credit) && has(Meaning::Debit);
-            let is_certain = has_both || self.cells(column).all(|cell| cell.trim_end_matches('.').len() > 2);
-            let fits = |cell: &str| values::direction(cell).is_some();
-            !names::is_unrelated(self.header(column)) && self.only(column, fits) && is_certain
-        };
-        self.best(Name::Direction).into_iter().chain(self.unassigned(by_values)).take(1).collect()
-    }
-
-    /// Finds the columns that have a status name or only status values, and flag columns such as `Captured`.
+    /// Finds the status columns, and flag columns such as `Captured`. A name that only mentions a status, like `TxSts`,
+    /// needs status values too.
     fn statuses(&self) -> Vec<usize> {
         let named = self.named(Name::Status);
         self.unassigned(|column| {
@@ -400,7 +390,7 @@ impl Finder<'_> {
             if has_status_name || self.only(column, |cell| values::flag(name, cell).is_some()) {
                 return true;
             }
-            named.is_empty() && !is_other && self.only(column, is_status)
+            named.is_empty() && names::mentions_status(name) && !is_other && self.only(column, is_status)
         })
     }
 }

@@ -172,10 +172,17 @@ impl<'a> UnusedColumns<'a> {
         if unused.is_adverse && is_negation(self.columns.header.cell(unused.column), cell) {
             return None;
         }
-        if unused.may_be_direction && values::direction(cell) == Some(Meaning::Debit) {
-            return if is_debit { None } else { unless_named(Role::Direction) };
+        let are_effects_credits = self.options.negative != Some(true);
+        if unused.may_be_direction
+            && let Some(direction) = values::direction(cell)
+        {
+            // Without a sign, the line of an undo is read as a refund. As a credit, it would be a returned refund.
+            let is_unsigned_refund = booking.names_refund() && !booking.is_signed && !is_debit && are_effects_credits;
+            let is_conflict = if direction == Meaning::Debit { !is_debit } else { is_unsigned_refund };
+            return if is_conflict { unless_named(Role::Direction) } else { None };
         }
         let has_no_status = self.columns.get(Role::Status).is_none();
+        let has_no_type = self.columns.get(Role::Type).is_none();
         match values::flag(self.columns.header.cell(unused.column), cell).or(unused.last_meaning) {
             Some(Meaning::Pending) if unused.describes_payout => None,
             Some(Meaning::Failed | Meaning::Pending | Meaning::Failure) => unless_named(Role::Status),
@@ -184,6 +191,7 @@ impl<'a> UnusedColumns<'a> {
             }
             Some(Meaning::Refund | Meaning::Reversal) if !is_refunded => unless_named(Role::Type),
             Some(Meaning::RefundReturned) if booking.entry != Entry::RefundReturned => unless_named(Role::Type),
+            Some(Meaning::Payout) if has_no_type && are_effects_credits => unless_named(Role::Type),
             _ if unused.is_adverse && !is_refunded => unless_named(Role::Status),
             None if unused.is_status && has_no_status && !unused.is_adverse => unless_named(Role::Status),
             _ => None,

@@ -14,24 +14,53 @@ fn with_columns(names: &str, values: &[&str]) -> String {
 }
 
 #[test]
-fn statuses_types_and_directions_are_recognized_by_name_and_by_value() {
+fn statuses_types_and_directions_are_recognized_by_name() {
     let (paid, unbooked, refund) = ("a 10.00 EUR", "a 10.00 EUR unbooked", "a -10.00 EUR");
     let cases: [(&str, &[&str], &[&str]); 12] = [
         ("Status", &["Paid", "Failed", "Refunded"], &[paid, unbooked, "a 10.00 EUR refunded"]),
         ("State", &["COMPLETED", "DECLINED", "REVERTED", "PENDING"], &[paid, unbooked, unbooked, unbooked]),
-        ("Info", &["Umsatz gebucht", "Umsatz vorgemerkt"], &[paid, unbooked]),
-        ("x", &["capture_succeeded", "authorization_succeeded"], &[paid, unbooked]),
+        ("Buchungsstatus", &["Umsatz gebucht", "Umsatz vorgemerkt"], &[paid, unbooked]),
+        ("event_status", &["capture_succeeded", "authorization_succeeded"], &[paid, unbooked]),
         ("Captured", &["true", "false"], &[paid, unbooked]),
         ("Amount Refunded", &["0.00", "4.00"], &[paid, "a 10.00 EUR refunded"]),
         ("Type", &["Authorised", "SentForSettle", "Settled", "Refunded"], &[unbooked, unbooked, paid, refund]),
         ("Type", &["charge", "refund_failure"], &[paid, "a 10.00 EUR returned"]),
-        ("x", &["C", "D"], &[paid, refund]),
-        ("x", &["IN", "OUT"], &[paid, refund]),
+        ("D/C", &["C", "D"], &[paid, refund]),
+        ("Direction", &["IN", "OUT"], &[paid, refund]),
         ("Transaction Type", &["credit", "debit"], &[paid, refund]),
         ("State,Card funding,Fee,Net", &["CA,debit,0.30,9.70"], &[paid]),
     ];
     for (names, values, expected) in cases {
         assert_eq!(bookings(&with_columns(names, values), &[]), expected.join(", "), "{names}: {values:?}");
+    }
+}
+
+#[test]
+fn values_do_not_give_a_column_its_meaning() {
+    let paid = "a 10.00 EUR";
+    for (name, values, role, second_line) in [
+        ("Kartentyp", ["CREDIT", "DEBIT"], "direction", "a -10.00 EUR"),
+        ("Type de carte", ["Crédit", "Débit"], "direction", "a -10.00 EUR"),
+        ("Product", ["IN", "OUT"], "direction", "a -10.00 EUR"),
+        ("Versand", ["abgeschlossen", "offen"], "status", "a 10.00 EUR unbooked"),
+    ] {
+        let text = with_columns(name, &values);
+        let Err(Error::Ambiguous(question)) = read(keyed(&text), &[]) else { panic!("{name} was guessed") };
+        let answers = [format!("{name}={role}"), format!("{name}=ignore")];
+        assert_eq!(Vec::from_iter(question.choices.into_iter().map(|(answer, _)| answer)), answers);
+        assert_eq!(bookings(&text, &[(Setting::Column, &answers[0])]), format!("{paid}, {second_line}"));
+        assert_eq!(bookings(&text, &[(Setting::Column, &answers[1])]), format!("{paid}, {paid}"));
+    }
+}
+
+#[test]
+fn an_unknown_column_needs_an_answer_only_if_it_would_change_a_line() {
+    let text = |lines: &str| format!("date,key,amount EUR,x\n{}", lines.replace('#', "\n2026-03-01,"));
+    assert_eq!(bookings(&text("#{a},10,CREDIT#{a}:undo,-10,DEBIT"), &[]), "a 10.00 EUR, a -10.00 EUR");
+    assert_eq!(bookings(&text("#{a},10,paid"), &[]), "a 10.00 EUR");
+    for (lines, answer) in [("#{a}:undo,10,CREDIT", "x=direction"), ("#{a},10,Umsatz#{a},10,Auszahlung", "x=type")] {
+        let error = read(keyed(&text(lines)), &[]).unwrap_err();
+        assert!(matches!(&error, Error::Ambiguous(question) if question.choices[0].0 == answer), "{lines}: {error}");
     }
 }
 
