@@ -2,6 +2,7 @@
 
 mod accounts;
 mod batches;
+mod holds;
 mod line_types;
 mod mutations;
 mod nightly;
@@ -172,6 +173,23 @@ async fn every_kind_of_difference_is_found_and_the_totals_are_exact() {
         "{table}"
     );
     assert_eq!(shop.open_reviews().await, 1, "only the unknown outcome has a review");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_line_of_no_run_shows_its_order_in_every_format() {
+    let shop = Shop::new().await;
+    for (names, cells, expected) in [
+        ("id,email,order_id", "pay_1,ann@example.com,A-17", "order_id: A-17"),
+        ("id,Kunde,Bestellnummer", "pay_1,Ann,A-17", "Bestellnummer: A-17"),
+        ("id,ticket", "pay_1,=A-17", "id: pay_1, ticket: =A-17"),
+    ] {
+        shop.statement(&format!("date,reference,amount EUR,{names}\n{{0}},{UNKNOWN_KEY},55,{cells}"));
+        assert_eq!(shop.json(&[]).1["findings"][0]["reference"], expected);
+        let (_, text, _) = shop.reconcile(&[]);
+        assert!(text.contains(&format!("{UNKNOWN_KEY}\n    {expected}\n")), "{text}");
+        let (_, table, _) = shop.reconcile(&["--output", "csv"]);
+        assert!(table.trim_end().ends_with(&format!(",\"{expected}\"")), "{table}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

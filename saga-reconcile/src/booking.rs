@@ -42,8 +42,17 @@ pub(crate) enum Entry {
     RefundReturned,
     /// The cancellation of a payment or an authorization.
     Void,
+    /// The cancellation of an authorization only.
+    Release,
     Failed,
     Pending,
+}
+
+impl Entry {
+    /// Whether the line has moved money.
+    pub(crate) fn is_booked(self) -> bool {
+        !matches!(self, Entry::Release | Entry::Failed | Entry::Pending)
+    }
 }
 
 /// A change after the line was booked, as its status column reports it.
@@ -88,6 +97,8 @@ pub(crate) struct Booking {
     pub(crate) key: Option<Key>,
     /// The cells of the key columns, which may hold another reference, such as a run key. Empty if `key` is set.
     pub(crate) references: Vec<String>,
+    /// The other cells that may identify the line's order, for a person to read.
+    pub(crate) order_reference: Option<String>,
     /// The amount, normalized so that effects are positive and refunds are negative.
     pub(crate) amount: Option<Money>,
     /// The amount before a currency conversion, with the same sign.
@@ -102,6 +113,8 @@ pub(crate) struct Booking {
     /// Whether the type column marks the line as a refund, a reversal or a void.
     pub(crate) has_refund_type: bool,
     pub(crate) later_status: Option<LaterStatus>,
+    /// Whether the line is pending because its amount is on hold, and not because the payment is still incomplete.
+    pub(crate) is_authorization: bool,
     /// Whether the line is a batch whose transactions the statement does not list.
     pub(crate) is_batch_total: bool,
     /// The number of transactions that the batch declares.
@@ -131,7 +144,7 @@ impl Booking {
     }
 
     pub(crate) fn is_booked(&self) -> bool {
-        !matches!(self.entry, Entry::Failed | Entry::Pending)
+        self.entry.is_booked()
     }
 
     /// Returns the key, or the references if there is none.

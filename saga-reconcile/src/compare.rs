@@ -5,7 +5,7 @@
 use crate::batches::{Batches, Deferred};
 use crate::error::{Error, excerpt};
 use crate::finding::{Finding, Kind, Matched, Money, PassedOver};
-use crate::matching::Matcher;
+use crate::matching::{Matcher, is_provisional};
 use crate::progress::{Progress, Stage};
 use crate::setting::Setting;
 use crate::spill::{self, StoredEffect};
@@ -93,8 +93,14 @@ impl Reconciliation {
             without_amount: 0,
             unreadable_runs: 0,
         };
-        let mut matcher =
-            Matcher { statement: &mut statement, summary: &mut summary, operator, signs: [0; 2], batches: Vec::new() };
+        let mut matcher = Matcher {
+            is_provisional: is_provisional(operator, &summary.step).await?,
+            statement: &mut statement,
+            summary: &mut summary,
+            operator,
+            signs: [0; 2],
+            batches: Vec::new(),
+        };
         matcher.load_effects(&mut progress).await?;
         matcher.exclude_copies()?;
         matcher.match_lines(&mut progress).await?;

@@ -169,6 +169,10 @@ pub struct Finding {
     pub kind: Kind,
     /// The effect key, or the text of the key column if the line has no key.
     pub key: String,
+    /// For a line without an effect, the cells that may identify its order, such as `order_id: A-17`. This is text for
+    /// a person, of at most 120 characters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reference: Option<String>,
     /// The first ten lines of the statement that have the key.
     pub lines: Vec<u64>,
     /// The same lines, with their files and dates.
@@ -186,7 +190,7 @@ impl Finding {
     /// Creates a finding without an effect.
     pub(crate) fn new(kind: Kind, key: String, places: Vec<Place>, statement: Vec<Money>, text: String) -> Finding {
         let lines = places.iter().map(|place| place.line).collect();
-        Finding { kind, key, lines, places, statement, effect: None, words: text }
+        Finding { kind, key, reference: None, lines, places, statement, effect: None, words: text }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Matches each line to an effect: by its effect key, by a truncated key, or by another reference.
 
-use crate::booking::{Booking, Fallback, Key, MIN_WORD_LENGTH};
+use crate::booking::{Booking, Entry, Fallback, Key, MIN_WORD_LENGTH};
 use crate::error::{Error, excerpt};
 use crate::finding::{Finding, Kind, Money, PassedOver, PassedOverAs, Place};
 use crate::options::Match;
@@ -13,6 +13,7 @@ use crate::tally::{MatchedLine, Movement};
 use futures_util::future::join_all;
 use saga_core::operator::{Effect, EffectDetails, EffectState, Operator};
 use saga_core::{ClientError, KeyForm, Timestamp};
+use saga_model::definition::Values;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -44,10 +45,19 @@ pub(crate) struct Matcher<'a> {
     pub(crate) statement: &'a mut Statement,
     pub(crate) summary: &'a mut Summary,
     pub(crate) operator: &'a Operator,
+    /// Whether the step declares `provisional`. Its effect is then a hold, which a statement lists as an authorization.
+    pub(crate) is_provisional: bool,
     /// The numbers of positive and of negative lines that match an effect, and are not marked as refunds.
     pub(crate) signs: [u64; 2],
     /// The batch totals that match no effect.
     pub(crate) batches: Vec<Booking>,
+}
+
+/// Returns whether a saga in the store declares the step as `provisional`.
+pub(crate) async fn is_provisional(operator: &Operator, step: &str) -> Result<bool, Error> {
+    let definitions = operator.definitions().await?;
+    let mut metadata = definitions.iter().filter_map(|(row, _)| Values::read(&row.machine));
+    Ok(metadata.any(|values| values.provisional.contains(step)))
 }
 
 /// Returns the text by which a line without an effect key may refer to this effect.
@@ -245,8 +255,32 @@ impl Matcher<'_> {
         })
     }
 
+    fn is_hold(&self, booking: &Booking) -> bool {
+        self.is_provisional && booking.is_authorization
+    }
+
+    /// Whether a failed or pending line is compared like a booked one, instead of staying passed over.
+    ///
+    /// For example, a restore loses a run that has put a hold on a card. That pending line is all that is left of it.
+    fn counts_although_unbooked(&self, booking: &Booking, lookup: &Lookup) -> bool {
+        match lookup {
+            Lookup::Effects(_) => self.is_hold(booking),
+            Lookup::NotFound | Lookup::Unreadable(_) => {
+                let is_ours_and_pending = booking.key.is_some() && booking.entry == Entry::Pending;
+                is_ours_and_pending || self.is_hold(booking)
+            }
+            Lookup::Other(_) => false,
+        }
+    }
+
     /// Stores a line as a match, as a finding, or as passed over.
     fn record(&mut self, id: i64, booking: &Booking, lookup: Lookup) -> Result<(), Error> {
+        // Failed and pending lines were listed as passed over when the file was read.
+        let mut is_passed_over = !booking.is_booked();
+        if is_passed_over && self.counts_although_unbooked(booking, &lookup) {
+            self.statement.spill.remove_passed_over(id)?;
+            is_passed_over = false;
+        }
         let options = &self.statement.options;
         if booking.is_batch_total && matches!(lookup, Lookup::NotFound) {
             self.batches.push(booking.clone());
@@ -259,9 +293,11 @@ impl Matcher<'_> {
             {
                 (PassedOverAs::Fee, text.clone())
             }
-            (Lookup::Effects(effects), _) => return self.add_match(id, booking, &effects),
-            // Failed and pending lines were already listed as passed over when the file was read.
-            _ if !booking.is_booked() => return Ok(()),
+            (Lookup::Effects(effects), _) => {
+                self.summary.lines += u64::from(!is_passed_over);
+                return self.add_match(id, booking, &effects);
+            }
+            _ if is_passed_over => return Ok(()),
             (_, Fallback::ProbableFee(text)) => (PassedOverAs::Fee, text.clone()),
             (_, Fallback::PassOver(reason, text)) => (*reason, text.clone()),
             (Lookup::Other(reason), _) => (reason, booking.text()),
@@ -274,6 +310,9 @@ impl Matcher<'_> {
             }
             (Lookup::NotFound, _) => {
                 let description = match booking.key {
+                    Some(_) if booking.entry == Entry::Pending => {
+                        "the payment is pending, and its key belongs to no run in the store or to no call of its run"
+                    }
                     Some(_) => "the key belongs to no run in the store, or its run has not made that call",
                     None if booking.is_batch_total => "the line is a batch without details: pass its camt.054 too",
                     None if booking.references.is_empty() => "the line has no key",
@@ -299,6 +338,7 @@ impl Matcher<'_> {
         *self.summary.counts.entry(kind).or_default() += 1;
         let places = vec![self.statement.place(booking)];
         let finding = Finding::new(kind, booking.text(), places, Vec::from_iter(amount), description);
+        let finding = Finding { reference: booking.order_reference.clone(), ..finding };
         self.statement.spill.add_finding(Some(id), &finding)
     }
 
@@ -322,12 +362,14 @@ impl Matcher<'_> {
             let text = format!("{place} refers to a refund, but has the sign of a payment");
             Error::ask(Setting::RefundAmounts, text, choices)
         })?;
+        let is_hold = movement == Movement::PaymentAttempt && self.is_hold(booking);
+        let movement = if is_hold { Movement::Hold } else { movement };
         let mut best: Option<(Rank, &StoredEffect)> = None;
         for stored in effects {
             let effect = &stored.effect;
             let is_taken = effects.len() > 1 && statement.spill.has_match(stored.id, movement)?;
             let fits_state = match movement {
-                Movement::Payment => effect.state != EffectState::NotThere,
+                Movement::Payment | Movement::Hold => effect.state != EffectState::NotThere,
                 Movement::PaymentAttempt => effect.state == EffectState::NotThere,
                 Movement::Refund | Movement::Return | Movement::RefundAttempt | Movement::Void => {
                     effect.state == EffectState::Undone
@@ -353,7 +395,6 @@ impl Matcher<'_> {
         let line = MatchedLine { place, at, movement, entry, later_status, amount, refunded };
         let may_be_effect = booking.is_booked() && !has_undo_key && !booking.names_refund();
         self.signs[usize::from(booking.is_negative())] += u64::from(may_be_effect);
-        self.summary.lines += u64::from(booking.is_booked());
         statement.spill.add_match(id, stored.id, &line)
     }
 }

@@ -28,6 +28,8 @@ pub(crate) enum Meaning {
     Failure,
     /// The line cancels the preceding payment or authorization.
     Void,
+    /// The line cancels an authorization, but never a payment.
+    Release,
     Fee,
     /// A transfer between the account and its holder's bank.
     Payout,

@@ -123,14 +123,23 @@ impl Spill {
 
     /// Removes a line that has not been matched yet, and returns whether it was a booking.
     pub(crate) fn remove_line(&mut self, id: i64) -> Result<bool, Error> {
+        self.remove_passed_over(id)?;
+        Ok(self.connection.prepare_cached("DELETE FROM bookings WHERE id = ?")?.execute([id])? > 0)
+    }
+
+    /// Removes a line from those that are passed over, if it is one of them.
+    pub(crate) fn remove_passed_over(&mut self, id: i64) -> Result<(), Error> {
         let mut delete = self.connection.prepare_cached("DELETE FROM passed_over WHERE id = ? RETURNING json")?;
         if let Some(line) = delete.query_row([id], |row| row.get::<_, String>(0)).optional()? {
             self.passed_over -= 1;
             if let PassedOver { amount: Some(amount), why, .. } = serde_json::from_str(&line)? {
-                *self.passed_over_totals.entry(why).or_default().entry(amount.currency).or_default() -= amount.units;
+                let totals = self.passed_over_totals.entry(why).or_default();
+                *totals.entry(amount.currency).or_default() -= amount.units;
+                totals.retain(|_, units| *units != 0);
+                self.passed_over_totals.retain(|_, totals| !totals.is_empty());
             }
         }
-        Ok(self.connection.prepare_cached("DELETE FROM bookings WHERE id = ?")?.execute([id])? > 0)
+        Ok(())
     }
 
     /// Builds the lookup indexes. Call this once, after the effects of the period are added.

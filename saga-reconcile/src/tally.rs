@@ -16,12 +16,14 @@ pub(crate) enum Movement {
     Refund,
     /// A refund that was returned.
     Return,
-    /// A payment that has failed or is pending.
+    /// A payment that has failed or is pending, or the release of its authorization.
     PaymentAttempt,
     /// A refund that has failed or is pending.
     RefundAttempt,
     /// A void whose amount is not negative. It counts as a refund only if the statement includes the payment.
     Void,
+    /// An authorization of a `provisional` step. It counts as a payment, unless another line captures or ends it.
+    Hold,
 }
 
 impl Movement {
@@ -34,6 +36,7 @@ impl Movement {
         signed_refunds: Option<bool>,
     ) -> Option<Movement> {
         Some(match booking.entry {
+            Entry::Release => Movement::PaymentAttempt,
             Entry::Failed | Entry::Pending if booking.is_negative() || booking.has_refund_type || has_undo_key => {
                 Movement::RefundAttempt
             }
@@ -100,6 +103,19 @@ impl Voids {
     }
 }
 
+/// The holds of an effect. An export with a line for each event also has the capture or the end of a hold.
+#[derive(Debug, Default)]
+struct Holds {
+    lines: i64,
+    /// The number of voids, releases and failed lines, such as `Cancelled` or `Expired`.
+    ended: i64,
+    /// The amount and the day of the last hold.
+    amount: Option<Money>,
+    at: Option<Timestamp>,
+    /// Whether the effect's only payment is a hold.
+    is_only_payment: bool,
+}
+
 /// The totals over all lines of one effect.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
@@ -129,6 +145,7 @@ pub(crate) struct Tally {
     captures: Sum,
     settlements: Sum,
     voids: Voids,
+    holds: Holds,
     /// `Some` if the previous line was a pending payment (an authorization). The inner value is that line's day.
     authorized: Option<Option<Timestamp>>,
     /// The refunded amounts shown on payment lines, minus the refunds that appear as separate lines.
@@ -144,8 +161,13 @@ fn add_to(sums: &mut Vec<Money>, amount: Money) {
 
 impl Tally {
     pub(crate) fn add(&mut self, mut line: MatchedLine) {
-        let is_booked = !matches!(line.entry, Entry::Failed | Entry::Pending);
-        if is_booked && let Some(source) = &line.place.source {
+        if line.entry == Entry::Release {
+            self.holds.ended += 1;
+            return;
+        }
+        if line.entry.is_booked()
+            && let Some(source) = &line.place.source
+        {
             let key = (line.movement, line.amount.as_ref().map(|amount| amount.units));
             self.may_have_copy |= self.sources.entry(key).or_insert_with(|| source.clone()) != source;
         }
@@ -153,7 +175,10 @@ impl Tally {
             self.places.push(line.place);
         }
         let earliest = |known: Option<Timestamp>| known.into_iter().chain(line.at).min();
-        let is_authorization = line.movement == Movement::PaymentAttempt && line.entry == Entry::Pending;
+        let is_attempt = matches!(line.movement, Movement::PaymentAttempt | Movement::Hold);
+        let is_authorization = is_attempt && line.entry == Entry::Pending;
+        let has_failed = is_attempt && line.entry == Entry::Failed;
+        self.holds.ended += i64::from(has_failed || line.entry == Entry::Void);
         let authorized = self.authorized.take();
         if is_authorization {
             self.authorized = Some(line.at);
@@ -162,10 +187,17 @@ impl Tally {
             // A void that directly follows an authorization cancels only that authorization, and moves no money.
             _ if line.entry == Entry::Void && authorized.is_some_and(|day| day <= line.at) => return,
             Movement::PaymentAttempt => {
-                if line.entry == Entry::Failed {
+                if has_failed {
                     self.last_failure = self.last_failure.max(line.at);
                 }
                 self.unbooked = Some(line.entry);
+                return;
+            }
+            Movement::Hold => {
+                self.unbooked = Some(line.entry);
+                self.holds.lines += 1;
+                self.holds.amount = line.amount;
+                self.holds.at = line.at;
                 return;
             }
             Movement::RefundAttempt => {
@@ -205,10 +237,11 @@ impl Tally {
         line.refunded.into_iter().for_each(|refunded| add_to(&mut self.unlisted_refunds, refunded));
     }
 
-    /// Resolves captures, voids and refunded amounts. Call this after the last line.
+    /// Resolves captures, voids, holds and refunded amounts. Call this after the last line.
     pub(crate) fn finish(&mut self) {
         self.count_captures();
         self.count_voids();
+        self.count_holds();
         self.count_unlisted_refunds();
         self.check_attempts();
         self.apply_later_status();
@@ -243,6 +276,21 @@ impl Tally {
             {
                 add_to(&mut self.net, paid.times(-1));
             }
+        }
+    }
+
+    /// Counts the holds that have neither been captured nor ended as payments.
+    fn count_holds(&mut self) {
+        let open = self.holds.lines - self.holds.ended - self.payments;
+        if open <= 0 {
+            return;
+        }
+        self.payments += open;
+        self.holds.is_only_payment = self.payments == 1;
+        self.first_payment = self.first_payment.or(self.holds.at);
+        if let Some(amount) = self.holds.amount.take() {
+            add_to(&mut self.net, amount.times(open.into()));
+            self.paid = Some(amount);
         }
     }
 
@@ -317,6 +365,8 @@ impl Tally {
             (0, 0, _) => "no matching line".to_owned(),
             (0, _, true) => "only a refund".to_owned(),
             (0, _, false) => format!("only a refund, {sums}"),
+            (1, 0, true) if self.holds.is_only_payment => "an authorization".to_owned(),
+            (1, 0, false) if self.holds.is_only_payment => format!("an authorization of {sums}"),
             (1, 0, true) => "one payment".to_owned(),
             (1, 0, false) => sums,
             (many, 0, true) => format!("{many} payments"),

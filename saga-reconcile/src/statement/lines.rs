@@ -6,6 +6,7 @@ use super::columns::Columns;
 use super::days::DayReader;
 use super::key::{self, Found};
 use super::meanings::{self, MeaningReader, Meanings};
+use super::order_reference::OrderReferences;
 use super::sections::Sections;
 use super::unused_columns::UnusedColumns;
 use super::{date, names, number, values};
@@ -46,6 +47,7 @@ pub(super) struct Lines<'a> {
     pub(super) amounts: AmountReader<'a>,
     pub(super) days: DayReader<'a>,
     meanings: MeaningReader<'a>,
+    order_references: OrderReferences<'a>,
     sections: Sections<'a>,
     unused_columns: UnusedColumns<'a>,
     /// The columns that may describe the purpose of a line.
@@ -70,6 +72,7 @@ impl<'a> Lines<'a> {
             amounts: AmountReader::new(source, columns, options),
             days: DayReader::new(source, columns, options),
             meanings: MeaningReader::new(columns, options),
+            order_references: OrderReferences::new(columns),
             sections: Sections::new(source.sheet().as_deref(), options),
             unused_columns: UnusedColumns::new(columns, sample, options),
             texts: (0..columns.roles.len()).filter(is_text).collect(),
@@ -193,6 +196,7 @@ impl<'a> Lines<'a> {
             }
             return Ok(Line::PassedOver { reason: PassedOverAs::Zero, amount: None, day });
         }
+        booking.order_reference = self.order_references.read(row, &booking);
         if booking.key.is_none() {
             booking.fallback = self.fallback(row, units, self.is_payout(&booking, &meanings));
         }
@@ -313,6 +317,11 @@ impl<'a> Lines<'a> {
         booking.entry = entry_of(&meanings, Sign { is_negative, is_debit, is_inverted });
         booking.later_status = later_status_of(&meanings);
         booking.has_refund_type = has(Meaning::Refund) || has(Meaning::Reversal) || booking.entry == Entry::Void;
+        // Some exports list only the captured amount. An authorization then has none, and cannot be compared.
+        let lacks_amount =
+            columns.get(Role::Amount).is_some() && booking.amount.as_ref().is_none_or(|amount| amount.units == 0);
+        let is_still_pending = booking.entry == Entry::Pending && booking.later_status.is_none();
+        booking.is_authorization = meanings.names_authorization && is_still_pending && !lacks_amount;
         if booking.entry == Entry::Void && !is_negative {
             booking.fallback = Fallback::PassOver(PassedOverAs::Failed, row.excerpt());
         }
@@ -435,6 +444,7 @@ fn entry_of(meanings: &Meanings, Sign { is_negative, is_debit, is_inverted }: Si
     let is_outgoing_effect = is_inverted && is_debit;
     let is_refund_by_type = has(Meaning::Refund) && !is_outgoing_effect;
     match () {
+        () if has(Meaning::Release) => Entry::Release,
         () if has(Meaning::Failed) => Entry::Failed,
         () if has(Meaning::Pending) => Entry::Pending,
         () if has(Meaning::Void) => Entry::Void,

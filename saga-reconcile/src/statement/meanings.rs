@@ -14,6 +14,8 @@ use crate::source::Row;
 #[derive(Default)]
 pub(super) struct Meanings {
     all: Vec<Meaning>,
+    /// Whether a status or a type that means "pending" names an authorization.
+    pub(super) names_authorization: bool,
     /// The error for an unknown status or direction.
     pub(super) unknown: Option<Error>,
     /// The error for an unknown type. It matters only if the amounts have no signs.
@@ -28,7 +30,7 @@ impl Meanings {
     }
 
     pub(super) fn is_unbooked(&self) -> bool {
-        self.has(Meaning::Failed) || self.has(Meaning::Pending)
+        self.has(Meaning::Failed) || self.has(Meaning::Pending) || self.has(Meaning::Release)
     }
 }
 
@@ -78,6 +80,7 @@ impl<'a> MeaningReader<'a> {
             if *role == Role::Status && meaning.is_some() {
                 section = section.filter(|section| !matches!(section, Meaning::Failed | Meaning::Pending));
             }
+            meanings.names_authorization |= *meaning == Some(Meaning::Pending) && values::is_authorization(cell);
             match (*meaning, *role) {
                 (Some(Meaning::Pending), Role::Type) if values::mentions_refund(cell) => {
                     meanings.all.extend([Meaning::Pending, Meaning::Refund]);
@@ -157,6 +160,7 @@ fn unknown_value(row: &Row, column: usize, role: Role, columns: &Columns) -> Err
             ("booked", "a payment"),
             ("refund", "a refund"),
             ("fee", "a fee"),
+            ("internal", "a transfer of money that another line has already booked"),
             ("pending", "no money has moved yet"),
             ("failed", "no money has moved"),
         ],

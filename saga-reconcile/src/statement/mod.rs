@@ -14,6 +14,7 @@ mod lines;
 mod meanings;
 mod names;
 mod number;
+mod order_reference;
 mod providers;
 mod sections;
 mod table;

@@ -59,7 +59,7 @@ const NAMES: [(Name, &str); 15] = [
     ),
     (
         Name::Direction,
-        "direction|debit credit|credit debit|credit debet|debit or credit|transaction debit or credit|d c|c d|d k|dr cr|cr dr|s h|\
+        "direction|side|debit credit|credit debit|credit debet|debit or credit|transaction debit or credit|d c|c d|d k|dr cr|cr dr|s h|\
          soll haben|soll haben kennzeichen|af bij|richtung|balance impact|impact sur le solde|impatto sul saldo|\
          auswirkung auf guthaben|repercusiones en el saldo|effect op saldo",
     ),
@@ -139,6 +139,12 @@ pub(super) fn describes_counterparty(name: &str) -> bool {
                    beguenstigter|kategorie|naam|nom|bénéficiaire";
     let name = normalize(name);
     has_any(parties, &name) && !name.split(' ').any(|word| kind(word) == Some(Name::Purpose))
+}
+
+/// Whether the column is likely to identify an order.
+pub(super) fn mentions_order(name: &str) -> bool {
+    let words = "order|invoice|reference|ref|metadata|bestell*|auftrags*|rechnung*|commande|pedido|ordine";
+    kind(name) == Some(Name::Purpose) || has_any(words, &normalize(name))
 }
 
 pub(super) fn mentions_money(name: &str) -> bool {

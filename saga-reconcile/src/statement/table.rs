@@ -201,7 +201,11 @@ impl StatementBuilder<'_> {
         }
         state.has_debits |= is_debit;
         if !booking.is_booked() {
-            let reason = if booking.entry == Entry::Failed { PassedOverAs::Failed } else { PassedOverAs::Pending };
+            let reason = match booking.entry {
+                Entry::Failed => PassedOverAs::Failed,
+                Entry::Release => PassedOverAs::Internal,
+                _ => PassedOverAs::Pending,
+            };
             let amount = booking.amount.as_ref().map(|amount| amount.abs().times(if is_debit { -1 } else { 1 }));
             self.pass_over(name, row, reason, amount)?;
         } else if refers_to_effect {

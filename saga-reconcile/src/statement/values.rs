@@ -70,6 +70,13 @@ pub(super) fn status(cell: &str) -> Option<Meaning> {
     })
 }
 
+/// Whether a status or a type says that the money is on hold, as `Authorised` does, but not `Authorization pending`.
+pub(super) fn is_authorization(cell: &str) -> bool {
+    let text = normalize(cell);
+    let is_granted = has_any(AUTHORIZED, &text) && !has_any(PENDING, &text);
+    is_granted || is_listed("uncaptured|requires capture|held|hold|on hold", &text)
+}
+
 fn is_false(cell: &str) -> bool {
     is_listed("false|no|n|nein|falsch|non|0", &cell.to_lowercase())
 }
@@ -115,7 +122,7 @@ pub(super) fn kind(cell: &str) -> Option<Meaning> {
         // A dispute hold takes the money from the account until it is released, so treat it as a reversal.
         _ if has("hold") && has("dispute|chargeback") => Meaning::Reversal,
         _ if has(INTERNAL) && !has(REFUND) => Meaning::Internal,
-        _ if is_void && has(AUTHORIZED) && !has(PAYMENT) => Meaning::Internal,
+        _ if is_void && has(AUTHORIZED) && !has(PAYMENT) => Meaning::Release,
         "payment release" | "payment review release" => Meaning::Internal,
         "standard transfer" | "instant transfer" => Meaning::Payout,
         _ if text.starts_with("sent for") || text == "received" || has("pending") => Meaning::Pending,

@@ -34,7 +34,7 @@ impl OpenedReviews {
     }
 }
 
-const CSV_HEADER: [&str; 14] = [
+const CSV_HEADER: [&str; 15] = [
     "finding",
     "key",
     "run",
@@ -49,6 +49,7 @@ const CSV_HEADER: [&str; 14] = [
     "journal_amount",
     "journal_currency",
     "source",
+    "reference",
 ];
 
 /// Returns the cells of one row, in the order of [`CSV_HEADER`].
@@ -59,6 +60,7 @@ fn csv_row(
     places: &[Place],
     sums: &[Money],
     description: &str,
+    reference: &str,
 ) -> Vec<String> {
     let journal = effect
         .and_then(|effect| effect.amount.as_ref())
@@ -84,18 +86,19 @@ fn csv_row(
         journal.as_ref().map(Money::number).unwrap_or_default(),
         journal.map(|journal| journal.currency).unwrap_or_default(),
         sources.join(", "),
+        reference.to_owned(),
     ]
 }
 
 pub(super) fn csv(reconciliation: &Reconciliation, with_matched: bool) -> Result<(), Exit> {
     let findings = reconciliation.findings().map(|finding| {
-        let Finding { kind, key, effect, places, statement, words, .. } = finding?;
-        Ok(csv_row(kind.words(), &key, effect.as_ref(), &places, &statement, &words))
+        let Finding { kind, key, reference, effect, places, statement, words, .. } = finding?;
+        Ok(csv_row(kind.words(), &key, effect.as_ref(), &places, &statement, &words, &reference.unwrap_or_default()))
     });
     let matched = if with_matched { Some(reconciliation.matched()) } else { None };
     let matched = matched.into_iter().flatten().map(|matched| {
         let Matched { place, amount, effect, .. } = matched?;
-        Ok(csv_row("matched", &effect.key, Some(&effect), &[place], amount.as_slice(), ""))
+        Ok(csv_row("matched", &effect.key, Some(&effect), &[place], amount.as_slice(), "", ""))
     });
     let amounts: Vec<usize> = (0..CSV_HEADER.len()).filter(|column| CSV_HEADER[*column].ends_with("_amount")).collect();
     write_csv([Ok(CSV_HEADER.map(str::to_owned).to_vec())].into_iter().chain(findings).chain(matched), &amounts)

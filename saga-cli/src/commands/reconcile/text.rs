@@ -79,7 +79,11 @@ fn describe_finding(finding: &Finding) -> String {
         None => finding.statement.first().map(Money::to_string),
     };
     let names: Vec<String> = place.into_iter().chain(about).chain([finding.key.clone()]).collect();
-    format!("  {}\n    {}", one_line(names.join("  ").trim_end(), 300), one_line(&finding.words, 300))
+    let mut text = format!("  {}", one_line(names.join("  ").trim_end(), 300));
+    for detail in finding.reference.iter().chain([&finding.words]) {
+        text += &format!("\n    {}", one_line(detail, 300));
+    }
+    text
 }
 
 fn describe_layout(layout: &Layout) -> String {
