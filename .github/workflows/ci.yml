@@ -24,7 +24,7 @@ jobs:
     timeout-minutes: 60
     container:
       # The version of rust-toolchain.toml.
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # Chromium needs more shared memory than the default, and `--init` reaps the processes that tests kill.
       options: --shm-size=5g --init
     strategy:
@@ -59,7 +59,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
-      image: rust:1.95.0-slim-bookworm
+      image: rust:1.100.1-slim-bookworm
       options: --init
     steps:
       - uses: actions/checkout@v4
@@ -71,7 +71,7 @@ jobs:
   advisories:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
-    container: rust:1.95.0-bookworm
+    container: rust:1.100.1-bookworm
     steps:
       - uses: actions/checkout@v4
       - uses: taiki-e/install-action@v2
