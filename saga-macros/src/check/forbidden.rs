@@ -12,7 +12,7 @@ use crate::source::{Imports, declares_type, segments, substitute};
 use crate::syntax::{as_ident, as_path, ends_in, is_one_of, last_ident, type_ident, typed_inputs};
 use proc_macro2::{TokenStream, TokenTree};
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, ExprPath, Macro, Signature, Stmt, Type};
+use syn::{Block, Expr, ExprPath, Macro, Path, Signature, Stmt, Type};
 
 /// Reports all nondeterminism in a body, including its closures.
 pub(crate) fn check(signature: &Signature, body: &Block, errors: &mut Errors) {
@@ -106,7 +106,14 @@ impl Visit<'_> for Finder<'_> {
 
 /// Matches `COUNTER.fetch_add(1, ..)` and similar calls, which return a different number on every replay.
 fn is_counter_update(call: &syn::ExprMethodCall) -> bool {
+    // `cart.update(item)` is the user's own method. That of an atomic starts with a memory ordering.
+    let has_ordering = matches!(call.args.first(), Some(Expr::Path(argument)) if is_memory_ordering(&argument.path));
     is_one_of(&call.method, &["fetch_add", "fetch_sub", "fetch_update"])
+        || (has_ordering && is_one_of(&call.method, &["update", "try_update"]))
+}
+
+fn is_memory_ordering(path: &Path) -> bool {
+    path.segments.last().is_some_and(|last| is_one_of(&last.ident, &["Relaxed", "AcqRel", "SeqCst"]))
 }
 
 /// Checks the paths in the arguments of a macro. Skips a name after a dot, which is a field or a method.

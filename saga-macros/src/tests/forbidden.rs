@@ -69,3 +69,16 @@ fn similar_user_code_is_accepted() {
         assert_eq!(reported_paths(body), Vec::<String>::new(), "{body}");
     }
 }
+
+#[test]
+fn only_the_update_of_an_atomic_is_a_counter() {
+    let warns = |body: String| {
+        let mut errors = Errors::default();
+        forbidden::check(&syn::parse_quote!(async fn order()), &syn::parse_str(&body).unwrap(), &mut errors);
+        format!("{errors:?}").contains("a different value when the body is replayed")
+    };
+    for method in ["update", "try_update"] {
+        assert!(warns(format!("{{ let n = NUMBER.{method}(Ordering::SeqCst, Ordering::SeqCst, next); }}")));
+        assert!(!warns(format!("{{ let n = cart.{method}(Status::Paid, price, count); }}")));
+    }
+}
