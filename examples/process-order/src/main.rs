@@ -100,7 +100,7 @@ async fn run(command: Command, cluster: bool, mysql: bool) -> Result<ExitCode, B
                 payments::serve(&database, listener).await?;
             }
         }
-        Command::Machine => writeln!(std::io::stdout(), "{}", &process_order::DEFINITION)?,
+        Command::Machine => writeln!(std::io::stdout(), "{}", process_order::DEFINITION)?,
     }
     Ok(ExitCode::SUCCESS)
 }

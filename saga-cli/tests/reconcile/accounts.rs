@@ -61,7 +61,7 @@ async fn lines_match_by_short_key_label_or_output_across_shards() {
     let (_, shown, warned) = shop.saga(&["--store", &address, "run", "show", &keys[0]]);
     assert!(shown.contains(&format!("short {}, UUID ", keys[0])), "{shown}");
     assert!(warned.contains("`schema`") && !warned.contains("sekret"), "{warned}");
-    let split = format!("Ref {} {}", &keys[0][..20].to_lowercase(), &keys[0][20..]);
+    let split = format!("Ref {} {}", keys[0][..20].to_lowercase(), &keys[0][20..]);
     let (short, on_shards) = ([&split, &keys[1], &keys[2], &undo].map(String::as_str), ["--shards", "shards.json"]);
     let (labels, outputs) =
         (["Invoice INV-100: thanks", "inv-200", "INV-300", "INV-300"], ["pi_100", "pi_200", "pi_300", "pi_300"]);

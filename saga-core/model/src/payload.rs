@@ -314,7 +314,7 @@ impl<'de> serde::Deserialize<'de> for Payload {
 /// Formats bytes as lower-case hexadecimal.
 pub fn hex(bytes: &[u8]) -> String {
     let mut text = vec![0; 2 * bytes.len()];
-    for (digits, byte) in text.chunks_exact_mut(2).zip(bytes) {
+    for (digits, byte) in text.as_chunks_mut::<2>().0.iter_mut().zip(bytes) {
         digits.copy_from_slice(&[byte >> 4, byte & 15].map(|digit| b"0123456789abcdef"[usize::from(digit)]));
     }
     String::from_utf8(text).unwrap_or_default()

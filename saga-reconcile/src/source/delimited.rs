@@ -74,7 +74,7 @@ fn separator(sample: &[u8], has_meaning: &dyn Fn(&str) -> bool) -> Result<u8, Er
         let recognized = cells.filter(|cell| has_meaning(&clean(&String::from_utf8_lossy(cell)))).count();
         (recognized, split().count())
     };
-    let scores = [b',', b';', b'\t', b'|'].map(|separator| (separator, score(separator)));
+    let scores = b",;\t|".map(|separator| (separator, score(separator)));
     let best = scores.iter().map(|(_, score)| *score).max().unwrap_or_default();
     let candidates: Vec<u8> =
         scores.iter().filter(|(_, score)| *score == best).map(|(separator, _)| *separator).collect();

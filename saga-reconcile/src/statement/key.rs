@@ -224,7 +224,7 @@ mod tests {
     fn a_truncated_key_is_found_as_a_prefix() {
         let found = |text: &str| fragments(text).collect::<Vec<_>>();
         for length in [27, 35, 38] {
-            assert_eq!(found(&format!("Ref {}", &KEY[..length].to_uppercase())), [&KEY[..length]]);
+            assert_eq!(found(&format!("Ref {}", KEY[..length].to_uppercase())), [&KEY[..length]]);
         }
         assert_eq!(found(&KEY[..18]), [""; 0]);
     }

@@ -59,7 +59,7 @@ async fn restock(_cx: &UndoCx<Store>, tx: &mut StepTransaction, bug: Bug, _: Opt
 
 #[step(compensable(undo = refund), idempotent(key))]
 pub(crate) async fn charge(cx: &StepCx<Sdk>, bug: Bug) -> Result<String, PlainFailure> {
-    let key = Some(cx.key()).filter(|_| bug != Bug::KeyNotSent);
+    let key = if bug == Bug::KeyNotSent { None } else { Some(cx.key()) };
     match cx.env().charge(ORDER, key).await {
         Ok(id) => Ok(id),
         Err(SdkError::Connection(_)) if bug == Bug::LostReplyIsRefused => Err(PlainFailure::refused("no answer")),

@@ -58,7 +58,7 @@ struct Unreliable {
 
 impl Unreliable {
     fn inject_failure(&self) -> Result<(), StoreError> {
-        match self.failures.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)) {
+        match self.failures.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)) {
             Ok(_) => Err(StoreError::Unavailable("injected failure".to_owned())),
             Err(_) => Ok(()),
         }

@@ -25,11 +25,11 @@ struct StoreProbe {
 
 impl Interceptor for StoreProbe {
     fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
-        if self.unavailable.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok() {
+        if self.unavailable.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok() {
             return Box::pin(async { unavailable() });
         }
         let one_less = |left: u32| left.checked_sub(1);
-        if writes.len() > 1 && self.partial_commits.fetch_update(Ordering::SeqCst, Ordering::SeqCst, one_less).is_ok() {
+        if writes.len() > 1 && self.partial_commits.try_update(Ordering::SeqCst, Ordering::SeqCst, one_less).is_ok() {
             return store.commit(writes.into_iter().take(1).collect());
         }
         let rejected_kind = *self.rejected_kind.lock().unwrap();

@@ -54,7 +54,8 @@ impl Http {
             return None;
         }
         // The matcher decodes the credentials. It has no exceptions, so any HTTPS URL selects the proxy.
-        let proxy = Matcher::builder().https(url).build().intercept(&Uri::from_static("https://provider.invalid"))?;
+        let matcher = Matcher::builder().https(url).build_strict().ok()?;
+        let proxy = matcher.intercept(&Uri::from_static("https://provider.invalid"))?;
         let mut tunnel = Tunnel::new(proxy.uri().clone(), HttpConnector::new());
         if let Some(credentials) = proxy.basic_auth() {
             tunnel = tunnel.with_auth(credentials.clone());

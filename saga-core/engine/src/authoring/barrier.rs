@@ -230,6 +230,7 @@ const LEASE_LOST: &str = "the step was not run, because another worker has taken
 const NO_ROW: &str = "the journal records the step, but the database has no barrier row for it, so the undo was not \
      run: check whether the effect exists, as the database may be another one or a restored one";
 
+#[expect(clippy::result_large_err, reason = "the error is the attempt's result, which the caller returns as it is")]
 impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
     /// Returns the transaction if the step's function must run, and otherwise the result of the attempt.
     pub async fn for_step(self) -> Result<Locked<S, T>, AttemptResult> {

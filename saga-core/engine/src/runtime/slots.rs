@@ -227,8 +227,7 @@ impl Slots {
 
     /// Returns how many of the `free` slots the next claim should request.
     pub(crate) fn claim_size(&self, free: usize) -> usize {
-        let small =
-            self.small_claims_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+        let small = self.small_claims_left.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
         if small.is_ok() { free.min(self.small_claim) } else { free }
     }
 

@@ -49,7 +49,7 @@ fn every_prefix_is_accepted_and_goes_on_to_an_end() {
         whole.drive();
         for length in 1..=whole.journal.len() {
             let mut walk = Walk::new(script.clone(), contracts, definition);
-            walk.journal.truncate(0);
+            walk.journal.clear();
             walk.journal.extend(whole.journal[..length].iter().cloned());
             walk.faults = false;
             walk.now = whole.now;

@@ -29,7 +29,7 @@ pub(super) async fn export(outbox: &impl Outbox) -> Infallible {
                 dead.set(counts.dead);
                 overdue.set(counts.overdue);
             }
-            Ok(None) => return std::future::pending().await,
+            Ok(None) => std::future::pending().await,
             Err(ref error) => {
                 tracing::warn!(target: "saga_core::outbox::relay", %error, "could not count the messages of the outbox");
             }
