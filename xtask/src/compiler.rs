@@ -20,7 +20,7 @@ pub(crate) const ITEMS_TOOL: &str = "saga-items";
 /// The program that follows the tutorial.
 pub(crate) const TUTORIAL_TOOL: &str = "saga-tutorial";
 
-/// The folder for rustdoc's JSON, a sibling of the compiler's output folder.
+/// The folder for rustdoc's JSON, inside that of the profile.
 const DOCUMENTATION: &str = "doc";
 
 /// The crates in which the tests spend most of their time: the engine with its simulator, the stores, and the
@@ -149,7 +149,8 @@ fn rustdoc_arguments(arguments: &[String]) -> Option<Vec<String>> {
     if (is_test && !is_tested_program) || value("--crate-name")?.starts_with("build_script_") {
         return None;
     }
-    let mut folder = Path::new(value("--out-dir")?).with_file_name(DOCUMENTATION);
+    // Cargo gives each crate a folder of its own: `debug/build/PACKAGE/HASH/out`.
+    let mut folder = Path::new(value("--out-dir")?).ancestors().nth(4)?.join(DOCUMENTATION);
     let mut options = vec!["-Zunstable-options", "--output-format=json", "--document-hidden-items", "-Dwarnings"];
     if is_tested_program {
         options.push("--crate-type=bin");
@@ -179,7 +180,8 @@ mod tests {
 
     #[test]
     fn a_library_is_documented_with_its_features_and_dependencies() {
-        let line = "--crate-name a lib.rs --json=artifacts --crate-type lib --emit=link --cfg x --out-dir t/deps --extern b=b.rmeta";
+        let line = "--crate-name a lib.rs --json=artifacts --crate-type lib --emit=link --cfg x \
+                    --out-dir t/build/a/1/out --extern b=b.rmeta";
         let expected = "--crate-name a lib.rs --crate-type lib --cfg x --out-dir t/doc --extern b=b.rmeta \
                         -Zunstable-options --output-format=json --document-hidden-items -Dwarnings";
         assert_eq!(for_rustdoc(line).unwrap(), expected);
@@ -206,22 +208,22 @@ mod tests {
 
     #[test]
     fn a_program_does_not_overwrite_the_file_of_its_library() {
-        let line = for_rustdoc("--crate-name a main.rs --crate-type bin --out-dir t/deps").unwrap();
+        let line = for_rustdoc("--crate-name a main.rs --crate-type bin --out-dir t/build/a/1/out").unwrap();
         assert!(line.contains("--out-dir t/doc/programs") && line.contains("--document-private-items"), "{line}");
     }
 
     #[test]
     fn a_program_is_documented_with_its_unit_tests() {
-        let line = for_rustdoc("--crate-name a a/src/main.rs --test --out-dir t/deps").unwrap();
+        let line = for_rustdoc("--crate-name a a/src/main.rs --test --out-dir t/build/a/1/out").unwrap();
         assert!(line.contains("--crate-type=bin --document-private-items") && !line.contains("--test"), "{line}");
     }
 
     #[test]
     fn tests_build_scripts_and_probes_are_not_documented() {
         for line in [
-            "--crate-name a lib.rs --crate-type lib --test --out-dir t/deps",
-            "--crate-name a tests/a/main.rs --test --out-dir t/deps",
-            "--crate-name build_script_build build.rs --crate-type bin --out-dir t/build",
+            "--crate-name a lib.rs --crate-type lib --test --out-dir t/build/a/1/out",
+            "--crate-name a tests/a/main.rs --test --out-dir t/build/a/1/out",
+            "--crate-name build_script_build build.rs --crate-type bin --out-dir t/build/a/1/out",
             "- --crate-name ___ --print=file-names --crate-type bin",
             "-vV",
         ] {

@@ -30,23 +30,35 @@ pub async fn payment(cx: &mut Saga, account: u64) -> Result<String, PlainFailure
 }
 "#;
 
+fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    std::fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path())
+}
+
+/// Returns the output folder of each crate that cargo has built, like this test's: `build/PACKAGE/HASH/out`.
+fn output_folders() -> Vec<PathBuf> {
+    let test = std::env::current_exe().unwrap();
+    let builds = entries(test.ancestors().nth(4).unwrap()).flat_map(|package| entries(&package));
+    builds.map(|build| build.join("out")).collect()
+}
+
 /// Returns the latest build of `saga-core`. Running cargo instead would check all its dependencies again.
-fn latest_library(dependencies: &Path) -> PathBuf {
-    let files = std::fs::read_dir(dependencies).unwrap().map(Result::unwrap);
+fn latest_library(folders: &[PathBuf]) -> PathBuf {
     let is_library = |name: &str| name.starts_with("libsaga_core-") && name.ends_with(".rlib");
-    let builds = files.filter(|file| file.file_name().to_str().is_some_and(is_library));
-    builds.max_by_key(|file| file.metadata().unwrap().modified().unwrap()).unwrap().path()
+    let files = folders.iter().flat_map(|folder| entries(folder));
+    let builds = files.filter(|file| is_library(&file.file_name().unwrap().to_string_lossy()));
+    builds.max_by_key(|file| file.metadata().unwrap().modified().unwrap()).unwrap().with_extension("rmeta")
 }
 
 #[test]
 fn each_item_has_one_page_with_its_contract_and_links_resolve() {
-    let (folder, test) = (tempfile::tempdir().unwrap(), std::env::current_exe().unwrap());
-    let (source, dependencies) = (folder.path().join("payments.rs"), test.parent().unwrap());
+    let (folder, dependencies) = (tempfile::tempdir().unwrap(), output_folders());
+    let source = folder.path().join("payments.rs");
     std::fs::write(&source, LIBRARY).unwrap();
     let mut rustdoc = Command::new("rustdoc");
-    rustdoc.arg(source).arg("--edition=2024").arg("-o").arg(folder.path()).arg("-L").arg(dependencies);
+    rustdoc.arg(source).arg("--edition=2024").arg("-o").arg(folder.path());
+    rustdoc.args(dependencies.iter().map(|folder| format!("-Ldependency={}", folder.display())));
     let output =
-        rustdoc.arg(format!("--extern=saga_core={}", latest_library(dependencies).display())).output().unwrap();
+        rustdoc.arg(format!("--extern=saga_core={}", latest_library(&dependencies).display())).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     for (page, expected) in [
         ("index", &["title=\"fn payments::authorize\"><code>authorize</code></a>"][..]),

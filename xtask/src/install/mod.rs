@@ -90,12 +90,10 @@ pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Resu
 /// Removes earlier builds of [`PACKAGES`] from `target`, and keeps those of their dependencies. `cargo install --git`
 /// would reuse them although the commit has changed.
 fn remove_builds(target: &Path) -> std::io::Result<()> {
-    let fingerprints = target.join("debug/.fingerprint");
-    std::fs::create_dir_all(&fingerprints)?;
-    for build in std::fs::read_dir(fingerprints)? {
-        let build = build?;
-        if build.file_name().to_string_lossy().rsplit_once('-').is_some_and(|(name, _)| PACKAGES.contains(&name)) {
-            std::fs::remove_dir_all(build.path())?;
+    for package in PACKAGES {
+        let builds = target.join("debug/build").join(package);
+        if builds.exists() {
+            std::fs::remove_dir_all(builds)?;
         }
     }
     Ok(())
