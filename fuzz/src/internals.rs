@@ -61,6 +61,7 @@ pub(crate) fn ask(
         fresh,
         store_id: None,
         recovery: None,
+        server_change: None,
         worker: "w",
         permits,
         retries: &decide::RetryDefaults::BUILT_IN,

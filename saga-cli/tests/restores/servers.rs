@@ -2,7 +2,9 @@
 
 use super::*;
 use saga_cluster::{Cluster, Replicated};
-use saga_core::{Incident, IncidentCause, IncidentNotifier, Notice, Notifier, NotifyError};
+use saga_core::{
+    CheckResult, Defaults, Incident, IncidentCause, IncidentNotifier, Notice, Notifier, NotifyError, PlainFailure,
+};
 use saga_postgres::PgStore;
 use std::sync::Mutex;
 
@@ -85,4 +87,43 @@ async fn a_recovery_that_a_worker_starts_covers_the_change_of_server() {
     let shown = || company.command(ADMIN, &format!("--store {} recovery show", standby.url())).text;
     wait_until!(shown().contains(&lost.id().to_string()), seconds = 40);
     wait_until!(!shown().contains("changed"));
+}
+
+/// The key of each transfer. The bank does not deduplicate them.
+type Transfers = Arc<Mutex<Vec<String>>>;
+
+#[step(irreversible, not_idempotent, verifiable(check = find_transfer))]
+async fn transfer(cx: &StepCx<Transfers>) -> Result<(), PlainFailure> {
+    cx.env().lock().unwrap().push(cx.key().to_owned());
+    Ok(())
+}
+
+async fn find_transfer(cx: &StepCx<Transfers>) -> Result<CheckResult<()>, PlainFailure> {
+    let exists = cx.env().lock().unwrap().iter().any(|key| key == cx.key());
+    Ok(if exists { CheckResult::Applied(()) } else { CheckResult::NotApplied })
+}
+
+#[saga(version = 1, owner = "finance")]
+async fn salary(cx: &mut Saga) -> Result<(), PlainFailure> {
+    transfer(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_first_worker_on_a_standby_that_lagged_does_not_repeat_a_transfer() {
+    skip_without!(Postgres);
+    let (mut primary, transfers) = (Cluster::with(&[]).unwrap(), Transfers::default());
+    let store = Arc::new(PgStore::open(&primary.url()).await.unwrap());
+    record_server(store.clone()).await;
+    let run = saga_core::Client::new(store).start(salary()).await.unwrap().id();
+    let standby = primary.standby().unwrap();
+    standby.promote().unwrap();
+    for url in [primary.url(), standby.url()] {
+        let store = Arc::new(PgStore::open(&url).await.unwrap());
+        let builder = Engine::builder(store.clone(), transfers.clone()).defaults(Defaults::V1);
+        let engine = builder.saga::<salary>().start().await.unwrap();
+        wait_until!(store.run(run).await.unwrap().unwrap().state == State::Completed);
+        assert!(engine.stop(seconds(5)).await);
+    }
+    assert_eq!(transfers.lock().unwrap().len(), 1);
 }

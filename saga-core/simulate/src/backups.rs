@@ -39,6 +39,10 @@ pub(crate) struct Loss {
     pub(crate) is_finished: bool,
     /// Whether a worker has continued after the start of a recovery, without reading it.
     pub(crate) has_unaware_worker: bool,
+    /// Whether this worker knows that the store's server has changed.
+    pub(crate) has_new_server: bool,
+    /// The keys of the steps that this worker has looked up.
+    pub(crate) looked_up: BTreeSet<String>,
     /// The keys among `requests` that this worker has sent again.
     pub(crate) repeated: BTreeSet<String>,
     /// The effects and undos that were doubled while this worker lived, by key, each with its count.

@@ -18,7 +18,7 @@ use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::encoding::Encoding;
 use saga_engine::storage::codec::{LoadError, decode, encode_command, load_remaining};
 use saga_engine::{Engine, PreparedRun};
-use saga_model::contract::{Breaker, Limit, StepContract};
+use saga_model::contract::{Breaker, Defaults, Limit, StepContract};
 use saga_model::decide::Command;
 use saga_model::definition::Definition;
 use saga_model::journal::{Entry, Run};
@@ -68,6 +68,7 @@ pub(crate) struct Context {
     /// Whether events and their invariants are enabled.
     pub(crate) has_events: bool,
     pub(crate) is_scheduled: bool,
+    pub(crate) defaults: Defaults,
     pub(crate) has_mocks: bool,
     pub(crate) allows_violation_reviews: bool,
     /// The run's start delay, from `Explore::after`.

@@ -216,6 +216,7 @@ impl<'a> Driver<'a> {
             encoding,
             has_events: setup.events.is_some() && backups.is_none(),
             backups: backups.map(Mutex::new),
+            defaults: setup.retries.version(),
             has_mocks: !setup.mocks.is_empty(),
             allows_violation_reviews: setup.allows_violation_reviews,
             is_scheduled: !setup.starter.is_program(),

@@ -18,6 +18,7 @@ use saga_model::decide::once::{self, ClaimRecord};
 use saga_model::definition::Definition;
 use saga_model::journal::Holder;
 use saga_store::backend::{Operation, Outcome};
+use saga_store::registers::families::KNOWN_SERVER;
 use saga_store::wrappers::signatures::*;
 
 /// The delay of a late write to a register. It lets another run write the register first.
@@ -540,7 +541,9 @@ impl RegisterStore for SimulatedStore {
         let context = &self.context;
         let from = from.to_owned();
         Box::pin(async move {
-            let is_polled = !from.starts_with(once::REGISTER_PREFIX) && !breakers::is_register(&from);
+            let is_polled = !from.starts_with(once::REGISTER_PREFIX)
+                && !breakers::is_register(&from)
+                && from != KNOWN_SERVER.prefix;
             let delay = context.pace().throttle(context.now());
             if is_polled && let Some(delay) = delay {
                 let _ = tokio::time::timeout(delay, context.changed.notified()).await;

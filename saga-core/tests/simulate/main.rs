@@ -21,6 +21,7 @@ mod partial_failures;
 mod record_ids;
 mod restores;
 mod sampling;
+mod server_change;
 mod starts;
 mod unproven;
 

@@ -29,7 +29,8 @@ use long_steps::{imports, leaves_no_rows_after_an_unwind};
 use providers::{booking, funded_payout, letter, payouts, rental, update};
 use remote::{called_off, has_card_if_completed, has_no_unnoticed_hold, logged, onboarding, with_bank, withdrawn};
 use restored::{
-    either, fallback, first_time_only, parked, postponed, second_chance, send_after, send_and_wait, sold_out,
+    either, fallback, first_time_only, parked, payroll, postponed, second_chance, send_after, send_and_wait, sold_out,
+    wage,
 };
 use saga_core::simulate::{Counterexample, End, Explore, Summary, World, explore};
 use saga_core::{CallNumber, Defaults, KeyForm, RunsOn};
@@ -111,6 +112,9 @@ const EXPLORATIONS: &[Exploration] = &[
     }),
     ("send_after", || explore(|| send_after(1)).environment(World::clone).faults(0).restores().run()),
     ("postponed", || explore(postponed).environment(World::clone).child::<send_after>().faults(0).restores().run()),
+    ("moved_payroll", || {
+        explore(payroll).environment(World::clone).child::<wage>().defaults(Defaults::V1).faults(0).restores().run()
+    }),
     ("send_and_wait", || explore(send_and_wait).environment(World::clone).faults(0).restores().run()),
     ("sold_out", || explore(sold_out).environment(World::clone).faults(0).restores().run()),
     ("parked", || explore(parked).environment(World::clone).faults(0).restores().walks(100, 1).run()),

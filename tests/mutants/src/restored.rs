@@ -4,7 +4,7 @@
 use crate::sagas::{Decision, SagaError, ServiceError, announce, apply, reserve, send};
 use saga_core::simulate::World;
 use saga_core::time::days;
-use saga_core::{Saga, StepCx, StepError, child, saga, signal, sleep, step};
+use saga_core::{CheckResult, Saga, StepCx, StepError, child, saga, signal, sleep, step};
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -17,6 +17,30 @@ pub async fn was_asked_before(cx: &StepCx<World>) -> Result<bool, ServiceError> 
 pub async fn send_after(cx: &mut Saga, delay: u32) -> Result<(), StepError<ServiceError>> {
     sleep(cx, days(delay)).await;
     send(cx).await?;
+    Ok(())
+}
+
+#[step(no_undo, not_idempotent, verifiable(check = find_transfer, settle = "1s"))]
+pub async fn transfer(cx: &StepCx<World>) -> Result<(), ServiceError> {
+    cx.env().add(cx.key());
+    Ok(())
+}
+
+async fn find_transfer(cx: &StepCx<World>) -> Result<CheckResult<()>, ServiceError> {
+    Ok(if cx.env().holds(cx.effect_key()) { CheckResult::Applied(()) } else { CheckResult::NotApplied })
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn wage(cx: &mut Saga) -> Result<(), StepError<ServiceError>> {
+    was_asked_before(cx).await.map(drop)?;
+    transfer(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn payroll(cx: &mut Saga) -> Result<(), SagaError> {
+    was_asked_before(cx).await.map(drop)?;
+    child(cx, wage()).await?;
     Ok(())
 }
 

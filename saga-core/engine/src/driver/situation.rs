@@ -46,6 +46,7 @@ impl RunDriver {
             fresh,
             store_id,
             recovery: recovery.as_deref(),
+            server_change: shared.losses.server_change(),
             worker: &shared.worker.0,
             retries: &shared.registry.retries,
         };

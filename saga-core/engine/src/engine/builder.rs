@@ -423,7 +423,7 @@ impl EngineBuilder<()> {
         let breakers =
             LocalBreaker::load_all(self.plain_store.as_deref().unwrap_or(&*self.store), breakers, now).await?;
         let plain_store = self.plain_store.clone().unwrap_or_else(|| self.store.clone());
-        let losses = Losses::load(plain_store, worker.clone(), &self.profile).await?;
+        let losses = Losses::load(plain_store, worker.clone(), &self.profile, self.registry.retries.version()).await?;
         let slots = Slots::new(self.settings.concurrency, self.registry.saga_count());
         let write_ahead = WriteAhead {
             store: self.plain_store.unwrap_or_else(|| self.store.clone()),

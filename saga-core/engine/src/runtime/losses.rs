@@ -1,4 +1,4 @@
-//! Notices that the store has lost commits, and caches its [`Recovery`].
+//! Notices that the store has lost commits, and caches its [`Recovery`] and a change of its server.
 //!
 //! A store loses its latest commits, and accepts none while it fails over. If this worker has lost any commit, it has
 //! therefore lost the last one before a pause. It looks for that one before it acts on the runs that it has taken. A busy
@@ -9,8 +9,10 @@
 
 use super::profile::Profile;
 use crate::sync::Mutex;
+use saga_model::contract::Defaults;
 use saga_model::recovery::{PROPAGATION, Recovery};
 use saga_model::run::{RunId, Timestamp};
+use saga_store::known_server::{self, KnownServer};
 use saga_store::{Page, RunFilter, Store, StoreError, WorkerId, recovery, registers};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -48,6 +50,8 @@ struct State {
     suspects: Vec<Commit>,
     /// Whether the store has failed since the last verification.
     had_outage: bool,
+    /// The time of a change of server that neither a recovery nor an operator has dealt with.
+    server_change: Option<Timestamp>,
 }
 
 impl State {
@@ -70,24 +74,43 @@ pub(crate) struct Losses {
     /// `None` for a custom store without registers, and without [`Profile::detects_losses`].
     store: Option<Arc<dyn Store>>,
     worker: WorkerId,
-    /// Spares each decision the lock.
+    /// Whether runs look their steps up after a change of server.
+    guards_server_changes: bool,
+    // These two spare each decision the lock.
     has_recovery: AtomicBool,
+    has_server_change: AtomicBool,
     state: Mutex<State>,
     verifying: tokio::sync::Mutex<()>,
 }
 
 impl Losses {
-    pub(crate) async fn load(store: Arc<dyn Store>, worker: WorkerId, profile: &Profile) -> Result<Losses, StoreError> {
+    pub(crate) async fn load(
+        store: Arc<dyn Store>,
+        worker: WorkerId,
+        profile: &Profile,
+        defaults: Defaults,
+    ) -> Result<Losses, StoreError> {
         let read = Instant::now();
         let registers = registers::of(&*store).await?;
         let recovery = match registers {
             Some(registers) => recovery::read(registers).await?.map(Arc::new),
             None => None,
         };
-        Ok(Losses {
+        let guards_server_changes = defaults >= Defaults::V1;
+        let mut server = None;
+        if guards_server_changes && let Some(registers) = registers {
+            // This may be the first worker on a new server.
+            if profile.detects_losses {
+                known_server::record(&*store).await?;
+            }
+            server = known_server::read(registers).await?;
+        }
+        let losses = Losses {
             store: if registers.is_some() && profile.detects_losses { Some(store) } else { None },
             worker,
+            guards_server_changes,
             has_recovery: recovery.is_some().into(),
+            has_server_change: AtomicBool::new(false),
             state: Mutex::new(State {
                 recovery,
                 read,
@@ -95,9 +118,31 @@ impl Losses {
                 seen: Instant::now(),
                 suspects: Vec::new(),
                 had_outage: false,
+                server_change: None,
             }),
             verifying: Default::default(),
-        })
+        };
+        losses.note_server(server.as_ref());
+        Ok(losses)
+    }
+
+    /// Returns the time of a change of server after which runs look their steps up.
+    pub(crate) fn server_change(&self) -> Option<Timestamp> {
+        if !self.has_server_change.load(Ordering::Acquire) {
+            return None;
+        }
+        self.state.lock().server_change
+    }
+
+    /// Caches the change that this record of the store's server has, or that it has none.
+    pub(crate) fn note_server(&self, server: Option<&KnownServer>) {
+        if self.guards_server_changes
+            && let Some(server) = server
+        {
+            let mut state = self.state.lock();
+            state.server_change = server.change.as_ref().map(|change| change.at);
+            self.has_server_change.store(server.change.is_some(), Ordering::Release);
+        }
     }
 
     pub(crate) fn recovery(&self) -> Option<Arc<Recovery>> {
@@ -180,7 +225,11 @@ impl Losses {
             };
             current = Some(recovery::update(registers, start).await?);
             error!(%since, evidence, "the store has lost commits, so a recovery has started: see `saga recovery show`");
-            saga_store::known_server::accept(store).await?;
+            known_server::accept(store).await?;
+        }
+        // The store answers again after a failover. The runs that are due must not wait for the regular look at its server.
+        if verification.had_outage && self.guards_server_changes {
+            self.note_server(known_server::record(store).await?.as_ref());
         }
         self.finish_verification(verification, current);
         Ok(())

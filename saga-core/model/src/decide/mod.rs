@@ -84,6 +84,7 @@ pub use inputs::reports::ChildReports;
 pub use inputs::retries::RetryDefaults;
 pub use journal_limit::{JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, journal_limit};
 pub use preview::{Plan, Planned, preview};
+pub use recovery::server_change::is_protected_by_its_check;
 pub use reviews::actions::{actions_aside, legal_actions};
 pub use summary::{RunSummary, State};
 pub use values::step_types::{ConversionCache, EnteredValues, StepReader, StepTypes, unread_call};
@@ -208,6 +209,9 @@ pub struct Situation<'a> {
     /// The store's latest recovery from a loss of commits.
     #[doc(hidden)]
     pub recovery: Option<&'a Recovery>,
+    /// When the store's server changed, if that may have lost commits and the engine's defaults guard against it.
+    #[doc(hidden)]
+    pub server_change: Option<Timestamp>,
     /// The name of the worker that will perform the attempts.
     pub worker: &'a str,
     /// The permits that the run has for limited steps, and whether it holds its `exclusive` key.

@@ -238,6 +238,9 @@ fn recovery_text(event: RecoveryEvent) -> String {
             format!("was started by a worker that knew of the recovery of {until}")
         }
         RecoveryEvent::Doubted(_) => "may have been sent in the lost period".to_owned(),
+        RecoveryEvent::DoubtedByServerChange { .. } => {
+            "is looked up first, because the store's server has changed".to_owned()
+        }
         RecoveryEvent::Confirmed(_) => "found that it has not been undone".to_owned(),
         RecoveryEvent::CaughtUp | RecoveryEvent::ChildCaughtUp { .. } => {
             "has caught up with the lost period".to_owned()

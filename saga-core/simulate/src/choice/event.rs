@@ -73,6 +73,7 @@ pub(crate) enum Kind {
     ReadRecovery,
     Sweep,
     Skip,
+    NewServer,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -134,6 +135,7 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::ReadRecovery, "read-recovery", 0, FREE),
     (Kind::Sweep, "sweep", 0, COUNTED),
     (Kind::Skip, "skip", 1, FREE),
+    (Kind::NewServer, "new-server", 0, FREE),
 ];
 
 /// The entry of one kind in [`KINDS`].

@@ -5,7 +5,7 @@
 //! - *At once*, before any worker runs again.
 //! - *Late*: the workers continue without a recovery, but it starts before they send an effect or end a run.
 //! - With an *unaware worker*: the recovery has started, but a worker continues for some seconds without having read
-//!   it, and may double effects.
+//!   it, and may double effects. It may know of a *new server*, and must then look up the steps that have a check.
 //!
 //! In the last two cases, the simulator stores the recovery only afterwards. Two fields of `Backups` track the time in
 //! between. First, the restore sets `unnoticed` to the backup's time, which is the start of the *lost period*. While it
@@ -25,11 +25,15 @@ use crate::invariants::restores::{differences, doubles};
 use crate::record::Record;
 use crate::runs::Runs;
 use saga_engine::{Client, ClientError};
+use saga_model::contract::Defaults;
+use saga_model::decide::is_protected_by_its_check;
 use saga_model::definition::Definition;
 use saga_model::journal::{Decision, Phase};
 use saga_model::recovery::{Concern, PROPAGATION, Recovery};
 use saga_model::run::Timestamp;
 use saga_store::backend::Operation;
+use saga_store::known_server::{KnownServer, ServerChange};
+use saga_store::registers::families::KNOWN_SERVER;
 use saga_store::{NewEntry, Write, recovery};
 use std::time::Duration;
 
@@ -150,11 +154,17 @@ async fn start_recovery(
     let options = recovery_options(context, &loss, postponement);
     let choice = context.choose(None, "the store is restored".to_owned(), options).await;
     let is_chosen = |kind: Kind| choice == Some(Choice::Event(kind.event()));
-    let is_postponed = is_chosen(Kind::LateRecovery) || is_chosen(Kind::UnawareWorker);
+    let has_unaware_worker = is_chosen(Kind::UnawareWorker) || is_chosen(Kind::NewServer);
+    let is_postponed = is_chosen(Kind::LateRecovery) || has_unaware_worker;
     let statements =
         Statements { is_finished: is_chosen(Kind::FinishRecovery), trusts_claims: is_chosen(Kind::TrustClaims) };
     loss.is_finished = statements.is_finished;
-    loss.has_unaware_worker |= is_chosen(Kind::UnawareWorker);
+    loss.has_unaware_worker |= has_unaware_worker;
+    // The start of a recovery covers a change of server, so only the unaware worker sees one.
+    if loss.has_new_server != is_chosen(Kind::NewServer) {
+        loss.has_new_server = is_chosen(Kind::NewServer);
+        store_server(context, loss.has_new_server).await?;
+    }
 
     let mut until = context.now();
     if let Some(mut backups) = context.backups() {
@@ -169,6 +179,15 @@ async fn start_recovery(
         }
     }
     store_recovery(context, since, until, statements).await
+}
+
+/// Records the store's server, as a worker does that starts, or an operator who starts a recovery.
+async fn store_server(context: &Context, has_changed: bool) -> Result<(), ClientError> {
+    let Some(registers) = context.store.registers() else { return Ok(()) };
+    let change = if has_changed { Some(ServerChange { from: "primary".to_owned(), at: context.now() }) } else { None };
+    let register = KNOWN_SERVER.single::<KnownServer>(registers);
+    register.swap(register.read_text().await?, Some(&KnownServer { identity: "standby".to_owned(), change })).await?;
+    Ok(())
 }
 
 /// Stores a recovery whose lost period lasts from `since` to `until`.
@@ -207,6 +226,10 @@ fn recovery_options(context: &Context, loss: &Loss, postponement: Postponement) 
     if postponement == Postponement::Allowed {
         options.push(Choice::Event(Kind::LateRecovery.event()));
         options.push(Choice::Event(Kind::UnawareWorker.event()));
+        let steps = context.definitions.values().flat_map(|saga| saga.steps());
+        if context.defaults >= Defaults::V1 && steps.into_iter().any(is_protected_by_its_check) {
+            options.push(Choice::Event(Kind::NewServer.event()));
+        }
     }
     options
 }
@@ -216,16 +239,16 @@ fn is_single_sequential_run(context: &Context) -> bool {
     starts_no_run && !context.has_branches && !context.is_scheduled
 }
 
-/// Records that an unaware worker repeats a step or an undo that was already sent before the restore.
+/// Records that an unaware worker repeats or looks up a step or an undo that was already sent before the restore.
 pub(crate) async fn note_attempt(context: &Context, phase: Phase, key: &str) {
     // The attempt may be an undo that removes one of two effects, so count them first.
     note_doubles(context).await;
     if let Some(mut backups) = context.backups()
         && let Some(loss) = backups.loss_of_unaware_worker()
-        && phase != Phase::Check
         && loss.requests.contains(key)
     {
-        loss.repeated.insert(key.to_owned());
+        let keys = if phase == Phase::Check { &mut loss.looked_up } else { &mut loss.repeated };
+        keys.insert(key.to_owned());
     }
 }
 
@@ -240,12 +263,30 @@ async fn note_doubles(context: &Context) {
     let Some(mut backups) = context.backups() else { return };
     let Some(loss) = backups.loss_of_unaware_worker() else { return };
     let world = &context.world;
+    let inexcusable = keys_to_look_up(context, &runs, loss);
     for key in runs.iter().flat_map(|run| keys_of(world, run)) {
         let count = world.count(&key) + u32::from(world.is_in_flight(&key));
-        if count > 1 {
+        if count > 1 && !inexcusable.contains(&key) {
             loss.doubled.insert(key, count);
         }
     }
+}
+
+/// Returns the keys of the steps that a worker which knows of a new server must look up first, and has not.
+fn keys_to_look_up(context: &Context, runs: &Runs, loss: &Loss) -> Vec<String> {
+    let mut keys = Vec::new();
+    if !loss.has_new_server {
+        return keys;
+    }
+    for run in runs.iter() {
+        for (call, _) in run.steps() {
+            let is_looked_up = loss.looked_up.contains(&run.key(call, Phase::Forward));
+            if context.contract(run, call).is_some_and(is_protected_by_its_check) && !is_looked_up {
+                keys.push(context.world_key(run, call));
+            }
+        }
+    }
+    keys
 }
 
 /// Stores a postponed recovery, and kills the workers that ran without it. The driver replaces them with workers that

@@ -229,6 +229,7 @@ impl<'a> Driver<'a> {
             under_way: &under_way,
             store_id: None,
             recovery: None,
+            server_change: None,
             fresh: Uuid::from_u128(self.last_id + 1),
             worker: "test",
             permits: Permits::default(),

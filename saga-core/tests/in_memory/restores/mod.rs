@@ -4,6 +4,7 @@ mod families;
 mod late;
 mod operators;
 mod runs;
+mod server_change;
 mod site;
 mod unaware;
 mod unguarded;

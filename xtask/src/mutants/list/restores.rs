@@ -12,6 +12,14 @@ pub(super) const MUTANTS: &[Mutant] = &[
         wrong: "at.run.active_recovery().is_some() && !MUTANT",
     },
     Mutant {
+        name: "new_server_trusted",
+        saga: "moved_payroll",
+        breaks: "a child that starts after a change of server sends its step without a lookup",
+        file: "saga-core/model/src/journal/state/recovery/mod.rs",
+        right: "self.started <= time || self.may_be_repeated()",
+        wrong: "self.started <= time || (self.may_be_repeated() && !MUTANT)",
+    },
+    Mutant {
         name: "late_sleep_trusted",
         saga: "postponed",
         breaks: "a sleep that began after a restore counts as one from before it",

@@ -106,6 +106,7 @@ async fn watch_server(shared: &Shared, mut ticker: Ticker) {
             Ok(None) if last.is_none() => return,
             Ok(Some(server)) if last.as_ref() != Some(&server) => {
                 gauge.set(server.change.is_some());
+                shared.losses.note_server(Some(&server));
                 warn_if_changed(last.insert(server));
             }
             Ok(_) => {}

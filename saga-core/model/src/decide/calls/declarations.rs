@@ -212,6 +212,7 @@ mod tests {
             previous_lease_end: None,
             store_id: None,
             recovery: None,
+            server_change: None,
             fresh: uuid::Uuid::nil(),
             worker: "w",
             // The undo of a `perk` cannot start.

@@ -3,7 +3,7 @@
 //! This file says which preconditions each kind of progress has. `decide::recovery` explains them, and its terms.
 
 use super::role::Role;
-use crate::decide::recovery::{Precondition, claims, divergence, repeats, undos};
+use crate::decide::recovery::{Precondition, claims, divergence, repeats, server_change, undos};
 use crate::decide::{Blocker, Next, Situation};
 use crate::journal::{CatchUp, Cause, End, Phase, RunPhase};
 use crate::run::CallNumber;
@@ -21,6 +21,9 @@ fn preconditions(at: &Situation<'_>, next: &Next) -> Precondition {
         let Some(role) = entries.first().map(Role::of) else { return Ok(()) };
         if let Some(state) = at.run.active_recovery() {
             before_entry(at, state, role)?;
+        }
+        if let Role::StartsAttempt { call, phase: Phase::Forward } = role {
+            server_change::before_attempt(at, call)?;
         }
         return before_once_step(at, role);
     }

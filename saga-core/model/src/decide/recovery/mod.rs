@@ -19,6 +19,8 @@
 //! could have been undone, no other path could have left an effect, it sends no `once` step, and it did nothing unsafe
 //! before it knew of the loss.
 //!
+//! A change of the store's server may be such a loss too. [`server_change`] has the one rule for that.
+//!
 //! This file starts and ends a run's recovery. `gates::recovery` applies the rules above to each decision.
 
 pub(super) mod claims;
@@ -26,6 +28,7 @@ pub(super) mod divergence;
 mod paths;
 pub(super) mod repeats;
 mod reviews;
+pub(super) mod server_change;
 mod signals;
 pub(super) mod undos;
 mod unguarded;

@@ -166,8 +166,8 @@ fn is_within_total_timeout(at: &Situation<'_>, call: CallNumber, step: &StepStat
     };
     // A restore of the store takes three hours, which must not use up a timeout of ten minutes. The time then counts
     // from the moment at which the recovery put the step in doubt.
-    let counts_from = match at.run.active_recovery().and_then(|recovery| recovery.doubted.get(&call)) {
-        Some((doubted_at, _)) => *doubted_at,
+    let counts_from = match at.run.doubted(call) {
+        Some(doubted) => doubted.at,
         None => total_timeout_start(at, call, step, contract).unwrap_or(step.intended),
     };
     retry_at < counts_from.plus(total_timeout)

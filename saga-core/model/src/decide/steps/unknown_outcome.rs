@@ -20,6 +20,7 @@ use crate::decide::attempts::failures::{crash_loop, key_expired, last_failure, l
 use crate::decide::attempts::key_expiry::has_key_expired;
 use crate::decide::attempts::takeover::after_lost_request;
 use crate::decide::inputs::retries::allows_retry;
+use crate::decide::recovery::server_change;
 use crate::decide::steps::resend::{may_resend, retry_after_backoff};
 use crate::decide::undo::undo;
 use crate::decide::values::changed_types::risk_of_step;
@@ -104,6 +105,9 @@ fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
     // This is false during an unwind, and for a call that a race or a rewind has withdrawn.
     let body_needs_result = at.run.goes_forward(call);
 
+    if body_needs_result && server_change::sends_unconfirmed(at, call, step) {
+        return start(at, call, Phase::Forward, step);
+    }
     if body_needs_result && let Some(report) = cause_outside_the_step(at, call, step, contract) {
         return review(report);
     }

@@ -138,6 +138,7 @@ impl Walk {
             previous_lease_end: None,
             store_id: None,
             recovery: None,
+            server_change: None,
             fresh: children::run_of(CallNumber(self.run.calls.len() as u32)),
             worker: "w",
             permits: Permits::default(),

@@ -30,6 +30,14 @@ pub enum RecoveryEvent {
     /// The worker that started this run knew of the lost period that ends at this time. The run therefore repeats a
     /// lost one only if the same commit has [`RecoveryEvent::Started`]. Since journal format 16.
     StartChecked(Timestamp),
+    /// This open step may have been sent with commits that the store's former server had. Since journal format 17.
+    #[non_exhaustive]
+    DoubtedByServerChange {
+        /// The step.
+        call: CallNumber,
+        /// When a worker noticed the change.
+        changed: Timestamp,
+    },
 }
 
 impl RecoveryEvent {
@@ -59,6 +67,7 @@ impl RecoveryEvent {
         match self {
             RecoveryEvent::Doubted(call)
             | RecoveryEvent::Confirmed(call)
+            | RecoveryEvent::DoubtedByServerChange { call, .. }
             | RecoveryEvent::ChildCaughtUp { call, .. } => Some(call),
             RecoveryEvent::Started(_) | RecoveryEvent::CaughtUp | RecoveryEvent::StartChecked(_) => None,
         }

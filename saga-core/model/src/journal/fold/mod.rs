@@ -201,6 +201,9 @@ impl Run {
             Entry::Recovery(RecoveryEvent::StartChecked(until)) => self.note_checked_start(until),
             Entry::Recovery(RecoveryEvent::Started(lost)) => self.start_recovery(lost),
             Entry::Recovery(RecoveryEvent::Doubted(call)) => self.doubt_step(call, at)?,
+            Entry::Recovery(RecoveryEvent::DoubtedByServerChange { call, changed }) => {
+                self.doubt_step_after_server_change(call, changed, at)?
+            }
             Entry::Recovery(RecoveryEvent::Confirmed(call)) => self.confirm_effect(call)?,
             Entry::Recovery(RecoveryEvent::ChildCaughtUp { call, item, was_idle }) => {
                 self.note_child_caught_up(call, item, was_idle)?

@@ -1,8 +1,12 @@
 //! Folds the recovery of a run that may have lost progress. `state::recovery` explains the terms.
 
 use super::{Before, Rejection};
+use crate::contract::Class;
+use crate::exchange::FailureReport;
 use crate::journal::entries::{By, Decision, Entry, Phase, RecoveryEvent};
-use crate::journal::state::{Attempts, CallState, CatchUp, RetryCause, Run, StepStatus, UnansweredAttempt, Written};
+use crate::journal::state::{
+    Attempts, CallState, CatchUp, Doubted, RetryCause, Run, StepStatus, UnansweredAttempt, Written,
+};
 use crate::recovery::{Concern, LostPeriod};
 use crate::run::{CallNumber, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
@@ -100,14 +104,40 @@ impl Run {
 
 /// The other entries of a recovery.
 impl Run {
-    /// Gives the step an unanswered attempt that was made at some time in the lost period.
     pub(super) fn doubt_step(&mut self, call: CallNumber, at: Timestamp) -> Result<(), Rejection> {
         let lost = self.active_recovery().ok_or(NOT_RECOVERING)?.lost;
+        let report = Concern::Step.report(lost, &format!("`{}` may have been sent since", self.step_mut(call)?.step));
+        let attempts = self.add_lost_attempt(call, lost, report)?;
+        self.catch_up_mut().ok_or(NOT_RECOVERING)?.doubted.insert(call, Doubted { at, attempts });
+        Ok(())
+    }
+
+    pub(super) fn doubt_step_after_server_change(
+        &mut self,
+        call: CallNumber,
+        changed: Timestamp,
+        at: Timestamp,
+    ) -> Result<(), Rejection> {
+        let step = &self.step_mut(call)?.step;
+        let message = format!("the store's server changed at {changed}: `{step}` may have been sent before that");
+        let report = Concern::Step.code().report(Class::Unknown, message);
+        let lost = LostPeriod { since: self.started.min(changed), until: changed };
+        let attempts = self.add_lost_attempt(call, lost, report)?;
+        self.optional_mut().recovery.doubted_by_server_change.insert(call, Doubted { at, attempts });
+        Ok(())
+    }
+
+    /// Gives the step an unanswered attempt that was made at some time in this period. Returns its number of attempts.
+    fn add_lost_attempt(
+        &mut self,
+        call: CallNumber,
+        lost: LostPeriod,
+        report: FailureReport,
+    ) -> Result<u32, Rejection> {
         let step = self.step_mut(call)?;
         if step.status != StepStatus::Open || step.running().is_some() || step.child.is_some() {
             return Err("only an open step without an attempt can be doubted");
         }
-        let report = Concern::Step.report(lost, &format!("`{}` may have been sent since", step.step));
         let started = step.forward.started.max(1);
         let last = Some(Box::new((report.clone(), None)));
         step.forward = Attempts { started, last, urge: RetryCause::Repeat, ..Attempts::default() };
@@ -117,8 +147,7 @@ impl Run {
         step.start_doubt(lost.until, report);
         let last_seen = step.doubt.unwrap_or(lost.until);
         self.note_unanswered(call, Phase::Forward, UnansweredAttempt::seen_at(last_seen));
-        self.catch_up_mut().ok_or(NOT_RECOVERING)?.doubted.insert(call, (at, started));
-        Ok(())
+        Ok(started)
     }
 
     pub(super) fn confirm_effect(&mut self, call: CallNumber) -> Result<(), Rejection> {

@@ -40,7 +40,7 @@ pub(super) use keys::PositionalKey;
 pub use once::{ClaimStatus, OnceClaim};
 pub(super) use optional::{Handover, OptionalState};
 pub(super) use pauses::Pause;
-pub(crate) use recovery::CatchUp;
+pub(crate) use recovery::{CatchUp, Doubted};
 pub(super) use rewinds::DecidedRace;
 pub use steps::{Attempts, ChildState, RetryCause, StepState, StepStatus};
 pub(super) use undos::Leftover;

@@ -1,5 +1,6 @@
 //! The state of a run that is catching up with its lost execution.
 
+use super::Doubted;
 use crate::journal::entries::Phase;
 use crate::recovery::{Concern, LostPeriod};
 use crate::run::{CallNumber, Timestamp};
@@ -59,10 +60,8 @@ pub(crate) struct CatchUp {
     /// Whether the lost execution is known to have passed its pivot, and so cannot have unwound. Either the pivot is
     /// shared, or a check or a person has found its effect. The pivot's own reply does not show who sent it first.
     pub(crate) has_pivot: bool,
-    /// The open steps that the recovery has put in doubt, because the lost execution may have sent them. Each has the
-    /// time of that, from which its `total_timeout` counts, and its number of attempts, which grows if it is sent
-    /// again.
-    pub(crate) doubted: BTreeMap<CallNumber, (Timestamp, u32)>,
+    /// The open steps that the recovery has put in doubt, because the lost execution may have sent them.
+    pub(crate) doubted: BTreeMap<CallNumber, Doubted>,
     /// The children that have caught up, and so cannot have completed in the lost period. The flag is set if the child
     /// has only waited, and so cannot have failed either.
     pub(crate) children: BTreeMap<CallNumber, bool>,

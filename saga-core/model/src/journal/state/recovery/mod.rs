@@ -19,6 +19,7 @@ use crate::identity::{is_derived_run, is_keyed_run};
 use crate::journal::entries::{RecoveryEvent, WaitKind};
 use crate::recovery::{LostPeriod, PROPAGATION, Recovery};
 use crate::run::{CallNumber, Timestamp};
+use std::collections::BTreeMap;
 
 /// A run's knowledge of lost commits.
 #[derive(Debug, Clone, PartialEq, Default)]
@@ -30,6 +31,17 @@ pub(crate) struct RecoveryState {
     /// The number of the call for which a person has ruled out that a lost call had its `once` claim. A run that is new
     /// since the loss gets that review too, so this is not part of `latest`.
     pub(crate) trusted_claim: Option<usize>,
+    /// The steps that a change of the store's server has put in doubt, without a recovery.
+    pub(crate) doubted_by_server_change: BTreeMap<CallNumber, Doubted>,
+}
+
+/// The moment at which a step was put in doubt, because lost commits may have sent it.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) struct Doubted {
+    /// The step's `total_timeout` counts from this time.
+    pub(crate) at: Timestamp,
+    /// The number of its attempts, which grows if it is sent again.
+    pub(crate) attempts: u32,
 }
 
 /// Whether a run has to recover.
@@ -95,6 +107,11 @@ impl Run {
         }
         // A run that cannot have had an earlier start has lost nothing from before its own.
         if may_be_repeated { since } else { since.max(self.started) }
+    }
+
+    /// Returns whether this run, or an earlier start of it whose commit was lost, may be older than `time`.
+    pub(crate) fn may_precede(&self, time: Timestamp) -> bool {
+        self.started <= time || self.may_be_repeated()
     }
 
     /// Returns whether the lost period may have had an earlier start of the same run.
@@ -189,11 +206,23 @@ impl Run {
 
 /// The progress of a recovery.
 impl Run {
-    /// Returns whether the step has not been sent since a recovery put it in doubt.
+    /// Returns when the recovery that is under way, or else a change of server, has put the step in doubt.
+    pub(crate) fn doubted(&self, call: CallNumber) -> Option<Doubted> {
+        let doubted = match self.active_recovery() {
+            Some(state) => &state.doubted,
+            None => &self.optional().recovery.doubted_by_server_change,
+        };
+        doubted.get(&call).copied()
+    }
+
+    pub(crate) fn was_doubted_by_server_change(&self, call: CallNumber) -> bool {
+        self.optional().recovery.doubted_by_server_change.contains_key(&call)
+    }
+
+    /// Returns whether the step has not been sent since a recovery or a change of server put it in doubt.
     pub(crate) fn is_in_doubt_only_from_restore(&self, call: CallNumber) -> bool {
-        let Some(state) = self.active_recovery() else { return false };
-        let Some((_, attempts_when_doubted)) = state.doubted.get(&call) else { return false };
-        self.step(call).is_some_and(|step| step.forward.started == *attempts_when_doubted)
+        let Some(doubted) = self.doubted(call) else { return false };
+        self.step(call).is_some_and(|step| step.forward.started == doubted.attempts)
     }
 
     /// Returns the calls that have got their results since the start of the lost period.
