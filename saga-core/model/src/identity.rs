@@ -72,6 +72,11 @@ pub fn run_id_seed(store: Uuid) -> Uuid {
     Uuid::from_u128(digest("run id seed", &[store.as_bytes()]))
 }
 
+/// Returns the seed that replaces [`run_id_seed`] when the recovery from the loss that ended at `until` is finished.
+pub fn run_id_seed_after(store: Uuid, until: Timestamp) -> Uuid {
+    Uuid::from_u128(digest("run id seed", &[store.as_bytes(), &until.0.to_be_bytes()]))
+}
+
 /// Returns the ID of a run that starts with a key. PostgreSQL's `saga_keyed_run` must agree.
 ///
 /// It has version 5, the one of name-based UUIDs, although its hash is SHA-256. No other run's ID has that version.

@@ -186,6 +186,18 @@ pub async fn create_seed(store: &dyn RegisterStore) -> Result<(), StoreError> {
     Ok(())
 }
 
+/// Gives all later starts other IDs than those of the lost period that ended at `until`.
+///
+/// For example, an order was charged and refunded in that period, and its start is repeated a day after the recovery.
+/// With its former ID, the provider would replay the successful charge, and the order would ship unpaid.
+pub async fn replace_seed(store: &dyn RegisterStore, until: Timestamp) -> Result<(), StoreError> {
+    let register = RUN_ID_SEED.single::<Uuid>(store);
+    // The seed is stored even without a policy, because the lost commits may have had one, which an operator sets again.
+    let seed = identity::run_id_seed_after(registers::store_id(store).await?, until).to_string();
+    while !register.swap_text(register.read_text().await?, Some(seed.clone())).await? {}
+    Ok(())
+}
+
 /// Makes one shard remember purged keys, unless it has a policy. Returns `false` if it cannot enforce any.
 pub async fn set_default_policy(shard: &dyn Store) -> Result<bool, StoreError> {
     let Some(table) = shard.registers() else { return Ok(false) };

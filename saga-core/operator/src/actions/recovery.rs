@@ -10,7 +10,9 @@ use crate::{Operator, Refusal};
 use saga_model::recovery::{PROPAGATION, Recovery};
 use saga_model::run::Timestamp;
 use saga_store::known_server::{self, KnownServer};
-use saga_store::{Change, OperatorStateStore, Page, Refused, RunFilter, RunRow, StateChange, StoredState, recovery};
+use saga_store::{
+    Change, OperatorStateStore, Page, Refused, RunFilter, RunRow, StateChange, StoredState, recovery, start_keys,
+};
 
 impl Operator {
     /// Starts a recovery from the loss of all commits since this time.
@@ -74,6 +76,11 @@ impl Operator {
         // forced finish does not wait for them. Waking these runs is harmless if the finish then fails.
         if force && !matches!(execution.mode, Mode::Plan) {
             self.engine().wake_changed_runs(recovery.lost).await?;
+        }
+        // The seed comes first. If the finish then fails, the operator repeats it, which stores the same seed.
+        if let Some(registers) = self.client.store.registers() {
+            execution.proceed()?;
+            start_keys::replace_seed(registers, recovery.lost.until).await?;
         }
         recovery.finished = Some(self.client.now().await?);
         self.write_state(execution, StateChange::replace(&stored, &recovery)).await

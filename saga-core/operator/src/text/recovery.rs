@@ -16,7 +16,7 @@ pub const TRUST_CLAIMS: &str = "You confirm that no call of this saga repeats a 
 pub const FINISH_RECOVERY: &str = "You confirm that every signal, answer and cancel of the lost period was sent again, and \
     that the missing and the unguarded runs were reconciled with the services' records.\n\
     From now on, a missing signal counts as never sent, so a timeout can undo its run without a review. A `once` step is \
-    sent if the store has no claim for it. Open reviews stay open.";
+    sent if the store has no claim for it, and a lost start that is repeated gets new keys. Open reviews stay open.";
 
 /// The wording of one error code of a recovery.
 #[derive(Debug, Clone, Copy)]

@@ -122,7 +122,7 @@ pub const STORE_ID: Family = family("blob-store-id", Format::Custom, IfUnreadabl
 
 /// The UUID from which the IDs of runs are derived. Unlike the [`KEY_POLICY`], it differs between shards.
 ///
-/// Nothing changes or deletes it.
+/// The finish of a recovery replaces it. Nothing deletes it.
 pub const RUN_ID_SEED: Family = family("run-id-seed", Format::Custom, IfUnreadable::Error);
 
 /// `PURGED-KEY DIGEST`: the start key of a purged run, which cannot start another run yet.

@@ -187,6 +187,22 @@ async fn a_repeated_start_with_a_derived_id_does_not_ship_a_refunded_order() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_start_that_is_repeated_after_the_finish_pays_again_for_a_refunded_order() {
+    let mut shop = Shop::open().await;
+    let policy = OperatorAction::SetKeyPolicy(KeyPolicy::default().derive_run_ids(true));
+    shop.operator.perform(&policy, "restores").await.unwrap().unwrap();
+    let backup = shop.backup().await;
+    shop.client.start(order()).key("42").await.unwrap();
+    sleep(hours(1)).await;
+    shop.restore(backup).await;
+    shop.start().await;
+    assert!(shop.operator.finish_recovery("nothing to repeat").await.unwrap().is_accepted());
+    settle().await;
+    shop.client.start(order()).key("42").await.unwrap().send(Packed).await.unwrap();
+    shop.expect(State::Completed, &["charge", "refund", "charge", "ship"]).await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn only_the_scheduled_runs_of_the_lost_period_start_in_doubt() {
     let mut shop = Shop::open().await;
     shop.client.schedule("daily", cron!("0 12 * * *", "UTC"), deposit(1)).await.unwrap();
