@@ -1,10 +1,11 @@
 //! The number of store requests that the engine makes, and its handling of store failures.
 
 use crate::fixtures::{Decision, FakeRemote, RemoteError, approval, engine_on, settings, sleeper};
-use saga_core::store::{MemoryStore, Page, Refused, Store, StoredEntry, Write};
+use saga_core::operator::{OperatorAction, OperatorClient, Role};
+use saga_core::store::{KeyPolicy, MemoryStore, Page, Refused, Store, StoredEntry, Write};
 use saga_core::{Client, Engine, RunId, RunOutcome, Saga, StepCx, StepError, saga, step};
 use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor, unavailable};
-use saga_faults::wait_until;
+use saga_faults::{person, wait_until};
 use std::sync::Arc;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -84,6 +85,27 @@ async fn three_steps_take_four_commits_and_no_journal_read() {
     let engine = three_step_engine(&store).await;
     let run = engine.start(three_steps(1)).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(4));
+    assert_eq!(probe.commits.load(Ordering::SeqCst), 4);
+    assert_eq!(probe.journals_read.load(Ordering::SeqCst), 0);
+}
+
+#[tokio::test]
+async fn a_derived_id_costs_no_commit() {
+    let memory = Arc::new(MemoryStore::default());
+    let policy = OperatorAction::SetKeyPolicy(KeyPolicy::default().derive_run_ids(true));
+    let admin = OperatorClient::new(memory.clone()).operator(person("anna", Role::Admin));
+    admin.perform(&policy, "restores").await.unwrap().unwrap();
+    let probe = Arc::new(StoreProbe::default());
+    let store: Arc<dyn Store> = Arc::new(InterceptedStore::new(memory, probe.clone()));
+    let engine = three_step_engine(&store).await;
+    // The first start learns the store's seed.
+    for key in ["first", "second"] {
+        probe.commits.store(0, Ordering::SeqCst);
+        probe.journals_read.store(0, Ordering::SeqCst);
+        let run = engine.start(three_steps(1)).key(key).await.unwrap();
+        assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(4));
+        assert_eq!(run.id().0.get_version_num(), 5);
+    }
     assert_eq!(probe.commits.load(Ordering::SeqCst), 4);
     assert_eq!(probe.journals_read.load(Ordering::SeqCst), 0);
 }

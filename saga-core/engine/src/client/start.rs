@@ -200,6 +200,10 @@ impl UntypedStart {
         UntypedStart { or_existing, ..self }
     }
 
+    pub(crate) fn with_seed(self, seed: Option<Uuid>) -> UntypedStart {
+        UntypedStart { seed, ..self }
+    }
+
     /// Takes the owner from the client's engine, or prepares to look it up if that engine lacks the saga. Fails if the
     /// engine has registered another Rust type for this definition, because it would run that type's code.
     pub(crate) fn on(mut self, client: &Client) -> Result<UntypedStart, ClientError> {
@@ -274,14 +278,14 @@ impl Client {
     #[doc(hidden)]
     pub fn untyped_start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'static, UntypedHandle> {
         let seed = *self.id_seed.lock();
-        self.enqueue(UntypedStart { seed, ..start }, options)
+        self.enqueue(start.with_seed(seed), options)
     }
 
-    /// Repeats a start whose ID the store has refused, and keeps the store's seed for later starts.
+    /// Repeats a start under the ID that this seed gives it, and keeps the seed for later starts.
     pub(crate) fn start_with_seed(self, seed: Option<Uuid>, copy: StartCopy) -> ClientFuture<'static, UntypedHandle> {
         let (start, options) = *copy.0;
         *self.id_seed.lock() = seed;
-        self.enqueue(UntypedStart { seed, ..start }, options)
+        self.enqueue(start.with_seed(seed), options)
     }
 
     fn enqueue(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'static, UntypedHandle> {

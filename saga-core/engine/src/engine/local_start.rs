@@ -22,7 +22,6 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::oneshot;
-use tokio::time::Instant;
 
 impl<P: Send + Sync + 'static> Engine<P> {
     /// Starts a run when awaited: `engine.start(order(cart)).key("order-42").await`.
@@ -41,7 +40,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
         let registered = self.worker.shared.registry.get(&prepared.new.definition).ok_or_else(missing)?;
         let slot = self.worker.shared.slots.acquire_for_start(&prepared.run.saga, &prepared.run.tenant);
         let slot = slot.ok_or_else(missing)?;
-        spawn_driver(&self.worker, prepared, registered, slot).await
+        spawn_driver(&self.worker, prepared, registered, slot).ok_or_else(duplicate_id)?.await
     }
 }
 
@@ -149,16 +148,14 @@ impl<'a> UntypedEngine<'a> {
         // If the tenant has a limit, enqueue the run: only the store knows how many runs of the tenant are in flight.
         let tenant = options.tenant.as_deref().unwrap_or_default();
         let is_limited = shared.settings.tenants.of(tenant).is_some();
-        // Duplicates of a start share a derived ID, so none may hold a lease under it before the store has chosen one.
-        let is_derived = options.key.is_some() && client.id_seed.lock().is_some();
+        let seed = if options.key.is_some() { *client.id_seed.lock() } else { None };
         let registered = shared.registry.get(definition);
-        // After a restore of the store, a recovery holds back the `once` steps of new runs too. If this worker is
-        // overdue to check for one, enqueue the run: the worker checks before it loads an enqueued run.
-        let may_miss_recovery =
-            registered.as_ref().is_some_and(|saga| !saga.once.is_empty()) && shared.losses.is_overdue();
+        // After a restore of the store, a recovery also concerns new runs with a derived ID or a `once` step. If this
+        // worker is overdue to check for one, enqueue the run: the worker checks before it loads an enqueued run.
+        let has_once_step = registered.as_ref().is_some_and(|saga| !saga.once.is_empty());
+        let may_miss_recovery = (seed.is_some() || has_once_step) && shared.losses.is_overdue();
         let must_enqueue = is_limited
             || may_miss_recovery
-            || is_derived
             || options.delay.is_some()
             || shared.is_stopping()
             || !shared.can_renew()
@@ -175,10 +172,16 @@ impl<'a> UntypedEngine<'a> {
         Box::pin(async move {
             // The block keeps the prepared run out of the future's state.
             let (handle, inputs, created) = {
-                let prepared = start.on(&client)?.prepare(options, client.encoding(), shared.clock.now())?;
+                let start = start.with_seed(seed).on(&client)?;
+                let prepared = start.prepare(options, client.encoding(), shared.clock.now())?;
                 let handle = UntypedHandle::of_new_run(client, saga, &prepared.new);
                 let inputs = prepared.run.inputs.clone();
                 (handle, inputs, spawn_driver(self.worker, prepared, registered, slot))
+            };
+            let Some(created) = created else {
+                // This worker is executing a run with the same derived ID. The store decides how to answer a duplicate.
+                let Some(copy) = copy else { return Err(duplicate_id().into()) };
+                return handle.client.start_with_seed(seed, copy).await;
             };
             let existing = match created.await? {
                 CreateResult::Created => return Ok(handle),
@@ -195,17 +198,22 @@ impl<'a> UntypedEngine<'a> {
     }
 }
 
-/// Spawns a driver that creates the run in the same commit as its first step.
+fn duplicate_id() -> StoreError {
+    StoreError::Unavailable("this worker is executing another run with the same ID".to_owned())
+}
+
+/// Spawns a driver that creates the run in the same commit as its first step. Returns `None` if the worker has a run
+/// with that ID.
 fn spawn_driver(
     worker: &Worker,
     prepared: PreparedRun,
     registered: Arc<RegisteredSaga>,
     slot: Slot,
-) -> impl Future<Output = Result<CreateResult, StoreError>> + use<> {
+) -> Option<impl Future<Output = Result<CreateResult, StoreError>> + use<>> {
     let PreparedRun { new, first, run } = prepared;
     let leases = &worker.shared.leases;
     let length = worker.shared.settings.lease;
-    let lease = leases.add(run.id, 1, 0, Instant::now(), length);
+    let lease = leases.add_for_start(run.id, length)?;
     lease.hold_slot(slot);
     let guard = leases.guard(run.id, &lease);
     let (answer, created) = oneshot::channel();
@@ -221,5 +229,5 @@ fn spawn_driver(
         drop(guard);
     });
     let stopped = |_| StoreError::Unavailable("the engine stopped before it stored the run".to_owned());
-    async move { created.await.map_err(stopped)? }
+    Some(async move { created.await.map_err(stopped)? })
 }

@@ -11,6 +11,7 @@ use crate::telemetry::blocked_threads::StepPolls;
 use saga_model::run::{RunId, RunMap, Timestamp};
 use saga_store::{InboxItem, Lease};
 use std::collections::BTreeSet;
+use std::collections::hash_map::Entry;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
@@ -65,6 +66,22 @@ pub(crate) struct HeldLease {
 }
 
 impl HeldLease {
+    fn new(fence: u64, inbox_last: u64, until: Instant) -> Arc<HeldLease> {
+        Arc::new(HeldLease {
+            fence,
+            until: Mutex::new(until),
+            confirmed_at: Mutex::default(),
+            lost: AtomicBool::new(false),
+            created_with_key: AtomicBool::new(false),
+            inbox_last: AtomicU64::new(inbox_last),
+            delivered: Mutex::default(),
+            slot: Mutex::default(),
+            changed: Notify::new(),
+            wrote: Notify::new(),
+            left: SetOnce::new(),
+        })
+    }
+
     pub(crate) fn inbox_last(&self) -> u64 {
         self.inbox_last.load(Ordering::Acquire)
     }
@@ -143,23 +160,27 @@ impl HeldLeases {
         requested_at: Instant,
         length: Duration,
     ) -> Arc<HeldLease> {
-        let lease = Arc::new(HeldLease {
-            fence,
-            until: Mutex::new(requested_at + length),
-            confirmed_at: Mutex::default(),
-            lost: AtomicBool::new(false),
-            created_with_key: AtomicBool::new(false),
-            inbox_last: AtomicU64::new(inbox_last),
-            delivered: Mutex::default(),
-            slot: Mutex::default(),
-            changed: Notify::new(),
-            wrote: Notify::new(),
-            left: SetOnce::new(),
-        });
+        let lease = HeldLease::new(fence, inbox_last, requested_at + length);
         self.with(|runs| runs.insert(run, lease.clone()));
+        self.note_added();
+        lease
+    }
+
+    /// Adds the lease of a run that this worker is about to create, unless it holds one with that ID.
+    ///
+    /// Duplicates of a start share a derived ID. The second must not replace the lease of the first.
+    pub(crate) fn add_for_start(&self, run: RunId, length: Duration) -> Option<Arc<HeldLease>> {
+        let lease = self.with(|runs| match runs.entry(run) {
+            Entry::Occupied(_) => None,
+            Entry::Vacant(entry) => Some(entry.insert(HeldLease::new(1, 0, Instant::now() + length)).clone()),
+        })?;
+        self.note_added();
+        Some(lease)
+    }
+
+    fn note_added(&self) {
         self.added.fetch_add(1, Ordering::AcqRel);
         self.taken.notify_one();
-        lease
     }
 
     /// Returns the number of leases that were ever added.
