@@ -27,8 +27,8 @@ const DEFAULT_REMEMBER_FOR: Duration = Duration::from_secs(400 * 86_400);
 
 /// The way in which a store treats the keys of starts. Without a policy, a purge frees a key, and run IDs are random.
 ///
-/// An engine with `Defaults::V1` gives such a store a policy that remembers keys for 400 days. It never changes a
-/// policy that an operator has set.
+/// An engine with `Defaults::V1` gives such a store a policy that derives run IDs, and remembers other keys for 400 days.
+/// It never changes a policy that an operator has set.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -198,7 +198,7 @@ pub async fn replace_seed(store: &dyn RegisterStore, until: Timestamp) -> Result
     Ok(())
 }
 
-/// Makes one shard remember purged keys, unless it has a policy. Returns `false` if it cannot enforce any.
+/// Makes one shard remember purged keys and derive run IDs, unless it has a policy. Returns `false` if it cannot enforce any.
 pub async fn set_default_policy(shard: &dyn Store) -> Result<bool, StoreError> {
     let Some(table) = shard.registers() else { return Ok(false) };
     if !shard.supports(Capability::KeyPolicy).await? {
@@ -208,7 +208,8 @@ pub async fn set_default_policy(shard: &dyn Store) -> Result<bool, StoreError> {
     let current = register.read_text().await?;
     // After a restore has lost the policy, the purge of a run with a derived ID writes an empty one. Nobody chose that.
     if current.as_deref().is_none_or(|text| text == "{}") {
-        let policy = KeyPolicy::default().remember_for(DEFAULT_REMEMBER_FOR);
+        let policy = KeyPolicy::default().remember_for(DEFAULT_REMEMBER_FOR).derive_run_ids(true);
+        create_seed(table).await?;
         // If the swap fails, an operator or another engine has just set a policy.
         register.swap(current, Some(&StoredKeyPolicy { policy, at: None })).await?;
     }

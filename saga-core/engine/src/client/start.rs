@@ -72,7 +72,7 @@ impl<S: SagaType> StartRun<S> {
     /// A refused or cancelled run keeps its key. Starting again then returns that run and starts nothing:
     /// see [`Handle::was_cancelled`]. If the two calls ask for different start times, the second fails with `KeyTaken`.
     ///
-    /// Under `Defaults::V1`, the key stays taken for 400 days after its run is purged or archived: see
+    /// Under `Defaults::V1`, the key stays taken after its run is purged or archived: see
     /// [`KeyPolicy`](start_keys::KeyPolicy).
     /// The call then fails with [`Refused::KeyPurged`].
     pub fn key(mut self, key: impl Into<String>) -> Self {

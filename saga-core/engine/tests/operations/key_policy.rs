@@ -45,7 +45,8 @@ async fn remembers(store: &Arc<dyn OperatorStore>, defaults: Defaults, key: &str
 async fn only_a_store_without_a_policy_gets_one(store: Arc<dyn OperatorStore>) {
     assert!(!remembers(&store, Defaults::V0, "a").await);
     assert!(remembers(&store, Defaults::V1, "b").await);
-    assert_eq!(admin(&store).key_policy().await.unwrap(), Some(KeyPolicy::default().remember_for(days(400))));
+    let policy = KeyPolicy::default().remember_for(days(400)).derive_run_ids(true);
+    assert_eq!(admin(&store).key_policy().await.unwrap(), Some(policy));
 
     // An operator may also choose to remember nothing.
     let forget = OperatorAction::SetKeyPolicy(KeyPolicy::default());

@@ -20,7 +20,10 @@ use super::{Idempotency, StepContract};
 /// | a step, a check or an undo that has been failing for 3 minutes | causes no notice | causes one notice for all its runs, which stay `retrying` |
 /// | a queue at a limit that has stood still for an hour | causes no notice | causes one notice for the limit |
 /// | the notifier of `notify` gets a notice for | each review | each cause |
-/// | after a purge, a run's key is | free | taken for 400 days, unless an operator has set the store's key policy |
+/// | the ID of a run with a key is | random | derived from the key, unless an operator has set the store's key policy |
+/// | after a purge, that key is | free | taken, with the same exception |
+/// | after a restore, an idempotent step with a check is | repeated | looked up first, which can save a review |
+/// | after a change of the store's server, a `not_idempotent` step with a check is | sent | looked up first |
 /// | the check of a `not_idempotent` step trusts a 404 or 410 that | no known proxy sends | `not_found` or a preset describes |
 /// | without a trace `Propagator`, spans have | each field under two names | each field once, and none that is empty or follows from the others |
 ///
