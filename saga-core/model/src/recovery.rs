@@ -52,7 +52,8 @@ pub struct Recovery {
     pub reason: String,
     /// When an operator confirmed that the lost signals and cancels were sent again, and the missing runs reconciled.
     pub finished: Option<Timestamp>,
-    /// The sagas of which an operator has confirmed that no call repeats the `once` key of another, lost call.
+    /// The sagas of which an operator has confirmed that the lost signals are repeated unchanged, that no call repeats
+    /// the `once` key of another, lost call, and that no earlier restore has lost the same work.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub trusted_sagas: BTreeSet<String>,
     /// The periods of the finished recoveries, oldest first. A run may not have been due since one of them.

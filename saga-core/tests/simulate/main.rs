@@ -16,6 +16,7 @@ mod free_faults;
 mod keys;
 mod leases;
 mod long_steps;
+mod lookups;
 mod namesakes;
 mod partial_failures;
 mod record_ids;

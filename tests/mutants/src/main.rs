@@ -29,8 +29,8 @@ use long_steps::{imports, leaves_no_rows_after_an_unwind};
 use providers::{booking, funded_payout, letter, payouts, rental, update};
 use remote::{called_off, has_card_if_completed, has_no_unnoticed_hold, logged, onboarding, with_bank, withdrawn};
 use restored::{
-    either, fallback, first_time_only, parked, payroll, postponed, second_chance, send_after, send_and_wait, sold_out,
-    wage,
+    detour, either, fallback, first_time_only, parked, payroll, postponed, second_chance, send_after, send_and_wait,
+    sold_out, wage,
 };
 use saga_core::simulate::{Counterexample, End, Explore, Summary, World, explore};
 use saga_core::{CallNumber, Defaults, KeyForm, RunsOn};
@@ -119,6 +119,7 @@ const EXPLORATIONS: &[Exploration] = &[
     ("sold_out", || explore(sold_out).environment(World::clone).faults(0).restores().run()),
     ("parked", || explore(parked).environment(World::clone).faults(0).restores().walks(100, 1).run()),
     ("second_chance", || explore(second_chance).environment(World::clone).faults(0).restores().run()),
+    ("detour", || explore(detour).environment(World::clone).faults(0).restores().run()),
     ("either", || explore(either).environment(World::clone).faults(0).restores().run()),
     ("first_time", || explore(first_time_only).environment(World::clone).faults(0).restores().run()),
     ("fallback", || explore(fallback).environment(World::clone).faults(0).restores().walks(50, 1).run()),

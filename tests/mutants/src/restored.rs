@@ -123,3 +123,13 @@ pub async fn fallback(cx: &mut Saga) -> Result<(), SagaError> {
     }
     Ok(())
 }
+
+/// The lost execution has sent a message before the transfer, which a check rules out.
+#[saga(version = 1, owner = "shop")]
+pub async fn detour(cx: &mut Saga) -> Result<(), SagaError> {
+    if !*was_asked_before(cx).await? {
+        send(cx).await?;
+    }
+    transfer(cx).await?;
+    Ok(())
+}

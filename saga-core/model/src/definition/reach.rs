@@ -2,12 +2,40 @@
 
 use super::node_set::{Follow, NodeSet};
 use super::{Definition, NodeKind, Returned, markers};
-use crate::contract::{Idempotency, StepContract};
+use crate::contract::{Idempotency, Reversibility, StepContract};
 
 impl Definition {
     /// Returns whether the body can undo a step and still continue.
     pub(crate) fn undoes_in_body(&self) -> bool {
         self.has_races() || self.nodes.iter().any(|node| node.kind.undoes().is_some())
+    }
+
+    /// Returns whether a call at one of these nodes may belong to a branch, a race or a block.
+    pub(crate) fn may_be_concurrent(&self, nodes: NodeSet) -> bool {
+        let opens_branches =
+            |kind: NodeKind| kind == NodeKind::Fork || kind.is_mark(markers::RACE) || kind.is_mark(markers::BLOCK);
+        let openings = (0..self.nodes.len()).filter(|node| opens_branches(self.nodes[*node].kind)).collect();
+        self.after(openings, Follow::Possible).meets(nodes)
+    }
+
+    /// Returns whether the step at these nodes can be undone only by an unwind that removes every later effect first.
+    pub(crate) fn unwinds_cleanly_to(&self, nodes: NodeSet) -> bool {
+        if self.nodes.iter().any(|node| node.kind.undoes().is_some()) {
+            return false;
+        }
+        // No run unwinds after its pivot, so only the failure of a pivot leads further.
+        let is_pivot = |node: &usize| self.nodes[*node].kind.contract().is_some_and(StepContract::is_irreversible);
+        let pivots: NodeSet = (0..self.nodes.len()).filter(is_pivot).collect();
+        let first = self.successors_of(nodes, Follow::Done).or(self.successors_of(pivots, Follow::Refused));
+        let mut later_effects = self.reach(first, pivots, Follow::Possible).and(self.effects()).iter();
+        !later_effects.any(|node| self.nodes[node].kind.may_outlast_an_unwind())
+    }
+
+    /// Returns whether a run of this saga can have an effect outside the store's database.
+    pub(crate) fn has_remote_effect(&self) -> bool {
+        let is_transactional =
+            |node: usize| self.nodes[node].kind.contract().is_some_and(StepContract::is_transactional);
+        !self.effects().iter().all(is_transactional)
     }
 
     /// Returns the name of the `after_undo` saga.
@@ -101,5 +129,15 @@ impl Definition {
             }
         }
         self.effects_from(alternatives)
+    }
+}
+
+impl NodeKind {
+    /// Returns whether an unwind can leave an effect of this node: a step without an undo, or another run.
+    pub(crate) fn may_outlast_an_unwind(self) -> bool {
+        match self {
+            NodeKind::Step(contract) => contract.reversibility == Reversibility::Kept,
+            other_run => other_run.contract().is_some(),
+        }
     }
 }

@@ -242,6 +242,9 @@ fn recovery_text(event: RecoveryEvent) -> String {
             "is looked up first, because the store's server has changed".to_owned()
         }
         RecoveryEvent::Confirmed(_) => "found that it has not been undone".to_owned(),
+        RecoveryEvent::SameOutcome { completes } | RecoveryEvent::ChildHasSameOutcome { completes, .. } => {
+            format!("cannot have {} in the lost period", if completes { "failed" } else { "completed" })
+        }
         RecoveryEvent::CaughtUp | RecoveryEvent::ChildCaughtUp { .. } => {
             "has caught up with the lost period".to_owned()
         }

@@ -52,7 +52,8 @@ enum Postponement {
 struct Statements {
     /// No signal or cancel is missing, so the recovery is finished at once.
     is_finished: bool,
-    /// No other call can have taken one of the explored saga's `once` claims in the lost period.
+    /// No other call can have taken one of the explored saga's `once` claims in the lost period, its signals are
+    /// repeated unchanged, and this is the first restore.
     trusts_claims: bool,
 }
 
@@ -220,7 +221,11 @@ fn recovery_options(context: &Context, loss: &Loss, postponement: Postponement) 
         options.push(Choice::Event(Kind::FinishRecovery.event()));
     }
     // In a single, sequential run, no other call can have taken a `once` claim in the lost period.
-    if context.sagas.has_once() && is_single_sequential_run(context) {
+    let are_claims_safe = !context.sagas.has_once() || is_single_sequential_run(context);
+    let has_children = context.definitions.len() > 1;
+    let has_something_to_trust = context.sagas.has_once() || has_children || !context.messages.is_empty();
+    let is_truthful = are_claims_safe && has_one_value_per_signal(context) && context.restores() == 1;
+    if has_something_to_trust && is_truthful {
         options.push(Choice::Event(Kind::TrustClaims.event()));
     }
     if postponement == Postponement::Allowed {
@@ -232,6 +237,12 @@ fn recovery_options(context: &Context, loss: &Loss, postponement: Postponement) 
         }
     }
     options
+}
+
+/// Returns whether a signal that arrives after the restore must equal a lost one of its name.
+fn has_one_value_per_signal(context: &Context) -> bool {
+    let messages = &context.messages;
+    messages.iter().all(|one| messages.iter().all(|other| one.name != other.name || one.payload == other.payload))
 }
 
 fn is_single_sequential_run(context: &Context) -> bool {

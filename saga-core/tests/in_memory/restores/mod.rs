@@ -2,6 +2,7 @@
 
 mod families;
 mod late;
+mod lookups;
 mod operators;
 mod runs;
 mod server_change;

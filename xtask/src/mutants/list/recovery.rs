@@ -67,6 +67,14 @@ pub(super) const MUTANTS: &[Mutant] = &[
         wrong: "if MUTANT || !has_other_values(at, state) {",
     },
     Mutant {
+        name: "lost_detour_overlooked",
+        saga: "detour",
+        breaks: "a step without an effect hides an effect that the lost execution had before it",
+        file: "saga-core/model/src/decide/recovery/paths.rs",
+        right: "has_choice || ",
+        wrong: "(has_choice && !MUTANT) || ",
+    },
+    Mutant {
         name: "lost_fallback_overlooked",
         saga: "fallback",
         breaks: "a step that succeeds after a restore is assumed to have succeeded before it",

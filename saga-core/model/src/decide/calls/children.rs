@@ -142,7 +142,7 @@ fn starts_and_messages(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
         Entry::Held { output } => {
             Vec::from_iter(report_to_parent(run, ChildReport::Completed { output: output.clone() }))
         }
-        Entry::Recovery(RecoveryEvent::CaughtUp) => Vec::from_iter(report_caught_up(run)),
+        Entry::Recovery(event) => Vec::from_iter(report_recovery(run, *event)),
         Entry::BeganAgain { .. } => release_children(run),
         Entry::Ended { end } => {
             let mut effects = release_children(run);
@@ -193,11 +193,16 @@ fn report_to_parent(run: &Run, report: ChildReport) -> Option<ChildEffect> {
     Some(ChildEffect::SendToParent(parent.run, Command::ChildReported { call: parent.call, report }))
 }
 
-/// Returns the message that tells the parent that this run has caught up after a restore.
-fn report_caught_up(run: &Run) -> Option<ChildEffect> {
+/// Returns the message that tells the parent of this stage in the run's recovery, if it has to know.
+fn report_recovery(run: &Run, event: RecoveryEvent) -> Option<ChildEffect> {
     let parent = run.parent?;
     let until = run.latest_recovery()?.lost.until;
-    let directive = Directive::ChildCaughtUp { call: parent.call, until, was_idle: run.has_only_waited() };
+    let call = parent.call;
+    let directive = match event {
+        RecoveryEvent::CaughtUp => Directive::ChildCaughtUp { call, until, was_idle: run.has_only_waited() },
+        RecoveryEvent::SameOutcome { completes } => Directive::ChildHasSameOutcome { call, until, completes },
+        _ => return None,
+    };
     Some(ChildEffect::SendToParent(parent.run, directive.to_command().ok()?))
 }
 

@@ -3,7 +3,8 @@
 //! This file says which preconditions each kind of progress has. `decide::recovery` explains them, and its terms.
 
 use super::role::Role;
-use crate::decide::recovery::{Precondition, claims, divergence, repeats, server_change, undos};
+use crate::decide::inputs::lost_inputs::starts_in_doubt;
+use crate::decide::recovery::{Precondition, claims, divergence, lookups, repeats, server_change, undos};
 use crate::decide::{Blocker, Next, Situation};
 use crate::journal::{CatchUp, Cause, End, Phase, RunPhase};
 use crate::run::CallNumber;
@@ -56,15 +57,22 @@ fn before_entry(at: &Situation<'_>, state: &CatchUp, role: Role<'_>) -> Precondi
         // All other rules are about the choices of the body.
         _ if !is_body_running(at) => Ok(()),
 
-        // An effect that no unwind can remove must not follow effects that the lost execution has already undone.
         Role::StartsAttempt { call, phase: Phase::Forward } => {
+            if at.run.is_in_doubt_only_from_restore(call) {
+                divergence::require_same_path(at, state)?;
+            }
+            // An effect that no unwind can remove must not follow effects that the lost execution has already undone.
             if at.run.step(call).is_some_and(|step| has_lasting_effect(at, &step.step)) {
                 undos::require_standing_effects(at, state)?;
             }
             Ok(())
         }
         Role::CallsStep { values, .. } => {
-            divergence::require_same_path(at, state)?;
+            // The answer of a check may save the review, so a step that has one is held back only before it is sent.
+            let has_check = at.definition.step(values.step).is_some_and(|contract| contract.verification.is_some());
+            if !(has_check && starts_in_doubt(at, values.step)) {
+                divergence::require_same_path(at, state)?;
+            }
             divergence::require_same_inputs(at, state, at.definition.child(values.step), values.inputs)?;
             // Such a step is looked up first. If it is found, the lost execution cannot have unwound.
             let is_looked_up_first = at.definition.step(values.step).is_some_and(repeats::rules_out_an_unwind);
@@ -86,13 +94,15 @@ fn before_entry(at: &Situation<'_>, state: &CatchUp, role: Role<'_>) -> Precondi
         Role::Holds | Role::Ends(End::Completed { .. }) => {
             divergence::require_same_path(at, state)?;
             divergence::require_nothing_skipped(at, state)?;
-            undos::require_standing_effects(at, state)
+            undos::require_standing_effects(at, state)?;
+            lookups::vouch_for_outcome(at, state, true)
         }
 
         // An unwind undoes only what the journal has, so the lost execution must not have gone further.
         Role::StartsUnwind(Cause::Refused { .. }) => {
             divergence::require_same_path(at, state)?;
-            divergence::require_nothing_skipped(at, state)
+            divergence::require_nothing_skipped(at, state)?;
+            lookups::vouch_for_outcome(at, state, false)
         }
         Role::StartsUnwind(Cause::Cancelled { .. } | Cause::DeadlineExceeded | Cause::Decided { .. }) => {
             divergence::require_same_path(at, state)?;

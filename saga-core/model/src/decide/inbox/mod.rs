@@ -108,13 +108,16 @@ fn take_directive(at: &Situation<'_>, item: u64, directive: Directive) -> Option
             vec![breakers::take_passes(at, item, &breaker, passes, issued)]
         }
         Directive::DiscardSignal { signal, by, at: sent } => vec![Entry::SignalDiscarded { item, signal, by, sent }],
-        Directive::ChildCaughtUp { call, until, was_idle } => {
-            let is_same_recovery = at.run.lost_period().is_some_and(|lost| lost.until == until);
-            if is_same_recovery {
-                vec![Entry::Recovery(RecoveryEvent::ChildCaughtUp { call, item, was_idle })]
-            } else {
-                dismissed(format!("the child of call {call} has caught up with another lost period"))
-            }
+        Directive::ChildCaughtUp { call, until, .. } | Directive::ChildHasSameOutcome { call, until, .. }
+            if at.run.lost_period().is_none_or(|lost| lost.until != until) =>
+        {
+            dismissed(format!("the child of call {call} has recovered from a loss that does not concern this run"))
+        }
+        Directive::ChildCaughtUp { call, was_idle, .. } => {
+            vec![Entry::Recovery(RecoveryEvent::ChildCaughtUp { call, item, was_idle })]
+        }
+        Directive::ChildHasSameOutcome { call, completes, .. } => {
+            vec![Entry::Recovery(RecoveryEvent::ChildHasSameOutcome { call, item, completes })]
         }
         // These have done their work by making the run due.
         Directive::Continued { version } => dismissed(format!("version {version} continues the run")),

@@ -117,6 +117,15 @@ pub enum Directive {
         /// Whether the child has only waited.
         was_idle: bool,
     },
+    /// A child cannot have had the other outcome in a lost period. An older worker dismisses this, and may open a review.
+    ChildHasSameOutcome {
+        /// The call that started the child.
+        call: CallNumber,
+        /// The end of the lost period, which identifies the recovery.
+        until: Timestamp,
+        /// Whether the child completes.
+        completes: bool,
+    },
     /// Wakes a run that has changed in a lost period, so that it checks those changes. An older worker dismisses this.
     Recover,
     /// Stands for an operator's signal that the body cannot deserialize. A worker creates it in memory only.

@@ -21,6 +21,11 @@ pub(crate) fn are_complete(at: &Situation<'_>) -> bool {
     current_recovery(at).is_some_and(|recovery| recovery.finished.is_some())
 }
 
+/// Returns whether an operator has trusted the run's saga: see [`Recovery::trusted_sagas`].
+pub(crate) fn is_trusted(at: &Situation<'_>) -> bool {
+    current_recovery(at).is_some_and(|recovery| recovery.trusted_sagas.contains(&at.run.saga))
+}
+
 /// Returns whether an inbox item may repeat a lost one: it is not known to have arrived after the recovery's finish.
 pub(crate) fn may_be_resent(at: &Situation<'_>, item: u64) -> bool {
     let Some(finished) = current_recovery(at).and_then(|recovery| recovery.finished) else { return true };

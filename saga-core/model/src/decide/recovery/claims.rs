@@ -41,7 +41,7 @@ fn review_once_step(at: &Situation<'_>, step: &str) -> Precondition {
 fn period_of_lost_claims(at: &Situation<'_>) -> Option<LostPeriod> {
     match lost_inputs::current_recovery(at) {
         // An operator has confirmed that no call of this saga can repeat the `once` key of a lost one.
-        Some(recovery) if recovery.trusted_sagas.contains(&at.run.saga) => None,
+        Some(_) if lost_inputs::is_trusted(at) => None,
         Some(recovery) if recovery.finished.is_none() => Some(recovery.lost),
         _ => at.run.lost_period(),
     }

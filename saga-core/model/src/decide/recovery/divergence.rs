@@ -14,7 +14,7 @@ use crate::payload::Payload;
 use crate::recovery::Concern;
 use crate::run::CallNumber;
 
-/// The body has got results since its last call. Other results could have led it to other effects.
+/// The body has got results since the loss. Other results could have led it to other effects.
 pub(crate) fn require_same_path(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     reviews::about_nodes(at, state, Concern::Path, paths::on_other_paths(at, state))
 }
@@ -51,7 +51,7 @@ pub(crate) fn require_same_inputs(
     // This run has slept since the start of the lost period. With other values, its sleep could have been shorter.
     let relies_on_a_sleep = state.reached > state.lost.since;
     if (paths::inputs_matter(saga, inputs) || relies_on_a_sleep) && paths::has_other_values(at, state) {
-        return reviews::about(at, state, Concern::Path, [saga.name]);
+        return reviews::about_lost_effects(at, state, Concern::Path, [saga.name]);
     }
     Ok(())
 }

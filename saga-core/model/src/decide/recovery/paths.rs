@@ -5,22 +5,24 @@
 //! The saga's definition is a graph with a node for each place in the body that makes a call. The functions here start
 //! at the run's calls, follow that graph, and return the nodes with an effect. An empty set means that nothing is at risk.
 
-use crate::contract::{Idempotency, Reversibility};
+use super::lookups;
+use crate::contract::Idempotency;
 use crate::decide::Situation;
+use crate::decide::inputs::lost_inputs;
 use crate::definition::{Definition, Follow, NodeKind, NodeSet, On};
 use crate::journal::{By, CallState, CatchUp, Look, StepState, StepStatus, ValueKind, WaitKind, WaitName, WaitState};
 use crate::payload::Payload;
 use crate::run::CallNumber;
 
-/// Returns the effects of the other paths to which the results since the body's last call could have led.
+/// Returns the effects of the other paths to which the results since the loss could have led.
 pub(super) fn on_other_paths(at: &Situation<'_>, state: &CatchUp) -> NodeSet {
     let definition = at.definition;
     // Take an `if` without an `else`. The run either enters it and repeats its effects, or `skipped` finds them later.
     // So a choice matters here only if two of its alternatives have effects. Concurrent branches have no such order.
     let min_alternatives = if definition.has_branches() { 1 } else { 2 };
     let mut effects = NodeSet::NONE;
-    for &call in at.run.unused_results() {
-        effects = effects.or(after_other_outcome(at, call));
+    for &call in at.run.untrusted_results() {
+        effects = effects.or(after_other_outcome(at, state, call));
         if may_differ(at, state, call) {
             let nodes = nodes_of(at, call);
             let from_here_on = nodes.or(definition.after(nodes, Follow::Possible));
@@ -30,9 +32,44 @@ pub(super) fn on_other_paths(at: &Situation<'_>, state: &CatchUp) -> NodeSet {
     effects
 }
 
+/// Returns whether the lost execution has left no effect beyond the journal's, given that this step has none.
+pub(super) fn ends_at(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> bool {
+    let definition = at.definition;
+    let nodes = nodes_of(at, call);
+    let Some(contract) = at.run.step(call).and_then(|step| definition.step(&step.step)) else { return false };
+    if contract.is_read_only() || definition.may_be_concurrent(nodes) || !after_failure(at, call).is_empty() {
+        return false;
+    }
+    // The lost execution may have had the effect, and undone it. Only an unwind removes the later ones too.
+    if contract.is_compensable() && !definition.unwinds_cleanly_to(nodes) {
+        return false;
+    }
+    // The lost execution must have had no way to another effect before it came to this step.
+    let has_other_way = |earlier: CallNumber| {
+        let between = definition.reach(nodes_of(at, earlier), nodes, Follow::Possible).without(nodes);
+        let has_choice = may_differ(at, state, earlier) && !definition.effects_of_choices(between, 2).is_empty();
+        has_choice || !after_other_outcome(at, state, earlier).is_empty()
+    };
+    !at.run.untrusted_results().iter().any(|earlier| *earlier < call && has_other_way(*earlier))
+}
+
+/// Returns whether a child cannot have completed in the lost execution, given that this step has no effect.
+pub(super) fn is_needed_to_complete(at: &Situation<'_>, call: CallNumber) -> bool {
+    let definition = at.definition;
+    let nodes = nodes_of(at, call);
+    // The parent may have recalled a child that had completed, which has undone the step.
+    let may_have_been_recalled = at.run.parent.is_some_and(|parent| parent.holds);
+    let without_the_step =
+        definition.reach(NodeSet::one(0), nodes, Follow::Possible).or(definition.after(nodes, Follow::Refused));
+    !may_have_been_recalled && !without_the_step.iter().any(|node| definition.completes_at(node))
+}
+
 /// Returns the effects that follow if a step that has failed here succeeded in the lost execution, or the reverse.
-fn after_other_outcome(at: &Situation<'_>, call: CallNumber) -> NodeSet {
+fn after_other_outcome(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> NodeSet {
     let Some(step) = at.run.step(call) else { return NodeSet::NONE };
+    if lookups::has_same_outcome(at, state, call, step) {
+        return NodeSet::NONE;
+    }
     // This includes a step that was skipped since the backup: in the lost period, a retry of it may have succeeded.
     if step.output().is_none() {
         return after_success(at, call, step);
@@ -67,7 +104,7 @@ pub(super) fn after_success(at: &Situation<'_>, call: CallNumber, step: &StepSta
         }
         // If the effect ever existed, an unwind has removed it, and before that the effects of the later steps.
         if !definition.undoes_in_body() {
-            return later_effects.iter().filter(|node| may_outlast_an_unwind(definition.nodes[*node].kind)).collect();
+            return later_effects.iter().filter(|node| definition.nodes[*node].kind.may_outlast_an_unwind()).collect();
         }
     }
     // Nothing has looked for the step's own effect. A transactional one is gone, but its outbox messages may be out.
@@ -76,13 +113,6 @@ pub(super) fn after_success(at: &Situation<'_>, call: CallNumber, step: &StepSta
         return later_effects.or(nodes.and(definition.effects()));
     }
     later_effects
-}
-
-fn may_outlast_an_unwind(kind: NodeKind) -> bool {
-    match kind {
-        NodeKind::Step(contract) => contract.reversibility == Reversibility::Kept,
-        other_run => other_run.contract().is_some(),
-    }
 }
 
 /// Returns the effects that can follow a failure of this call.
@@ -212,12 +242,18 @@ fn step_may_differ(at: &Situation<'_>, call: CallNumber, step: &StepState) -> bo
 fn wait_may_differ(at: &Situation<'_>, state: &CatchUp, call: CallNumber, wait: &WaitState) -> bool {
     if let Some(Some(signal)) = &wait.ended {
         let may_have_timed_out = at.run.lost_timeout(call, wait).is_some_and(|timeout| timeout <= state.lost.until);
-        return has_content(signal) || may_have_timed_out;
+        return (has_content(signal) && !is_repeated_signal(at, state, call)) || may_have_timed_out;
     }
     // The wait has timed out here, but the lost execution may have got its signal. During a recovery, a wait times out
     // only after a person has ruled that out, so this concerns the timeouts from before the run knew of the loss.
     let was_unguarded = wait.settled <= Some(state.unguarded_entries);
     matches!(wait.kind, WaitKind::Signal { .. }) && was_unguarded
+}
+
+/// Returns whether the signal of this wait is the one that the lost execution got. An operator has confirmed that the
+/// saga's signals are repeated unchanged, and a check has found that the lost execution went on in the same way.
+fn is_repeated_signal(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> bool {
+    lost_inputs::is_trusted(at) && state.found.last().is_some_and(|found| *found > call)
 }
 
 fn has_content(value: &Payload) -> bool {

@@ -1,6 +1,6 @@
 //! The idempotent steps that a recovering run must not simply repeat.
 
-use super::paths;
+use super::{lookups, paths};
 use crate::contract::{Idempotency, StepContract};
 use crate::decide::Situation;
 use crate::run::CallNumber;
@@ -11,7 +11,10 @@ pub(crate) fn needs_lookup(at: &Situation<'_>, call: CallNumber, contract: &Step
     if !at.run.is_in_doubt_only_from_restore(call) {
         return false;
     }
-    rules_out_an_unwind(contract) || may_overwrite(at, contract, || paths::has_other_values(at, state))
+    let may_save_a_review = at.run.step(call).is_some_and(|step| lookups::is_unfinished(at, step, contract));
+    may_save_a_review
+        || rules_out_an_unwind(contract)
+        || may_overwrite(at, contract, || paths::has_other_values(at, state))
 }
 
 /// Returns whether finding this step's effect shows that the lost execution did not unwind. For example, a check finds

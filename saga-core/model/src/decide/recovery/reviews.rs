@@ -3,7 +3,7 @@
 //! Each message is shown after "the store lost commits after 12:00:", with the start of the lost period. Words such as
 //! "since" and "then" refer to that time, and to what the run may have done in that period without a record.
 
-use super::Precondition;
+use super::{Precondition, lookups};
 use crate::decide::{Next, Situation};
 use crate::definition::NodeSet;
 use crate::journal::{CatchUp, Reason, RunPhase};
@@ -32,9 +32,24 @@ pub(super) fn about<'a>(
     if names.is_empty() { Ok(()) } else { Err(open(at, state.lost, concern, None, &names)) }
 }
 
-/// Like [`about`], for the effects at these nodes of the definition.
+/// Like [`about`], for steps or sagas that the lost execution may have reached. The checks go first, and may rule that out.
+pub(super) fn about_lost_effects<'a>(
+    at: &Situation<'_>,
+    state: &CatchUp,
+    concern: Concern,
+    steps: impl IntoIterator<Item = &'a str>,
+) -> Precondition {
+    let review = about(at, state, concern, steps);
+    if review.is_ok() || lookups::lost_end(at, state).is_some() {
+        return Ok(());
+    }
+    lookups::finish(at, state)?;
+    review
+}
+
+/// Like [`about_lost_effects`], for the effects at these nodes of the definition.
 pub(super) fn about_nodes(at: &Situation<'_>, state: &CatchUp, concern: Concern, nodes: NodeSet) -> Precondition {
-    about(at, state, concern, nodes.iter().filter_map(|node| at.definition.effect_at(node)))
+    about_lost_effects(at, state, concern, nodes.iter().filter_map(|node| at.definition.effect_at(node)))
 }
 
 /// Opens a review of the whole run or of one undo, once no attempt is in flight.
@@ -81,13 +96,10 @@ fn message(at: &Situation<'_>, concern: Concern, steps: &[&str]) -> String {
              was undone then too, or if the services have no effect that its journal lacks. Otherwise settle it by hand \
              and abandon it"
         ),
-        Concern::Path if at.run.active_recovery().is_some_and(CatchUp::is_last_path_review) => format!(
-            "the run may have taken another path, on which {steps} happened. It will not ask again, so retry only if \
-             the services have no effect that its journal lacks. Otherwise settle it by hand and abandon it"
-        ),
         Concern::Path | Concern::Step => format!(
-            "the run may have taken another path, on which {steps} happened. Retry if it got the same results, \
-             signals and inputs then as its journal shows now, or if the services have no effect that its journal lacks"
+            "the run may have taken another path, on which {steps} happened. It will not ask again. Retry if the \
+             services have no effect that its journal lacks, apart from the steps that it is sure to repeat. Otherwise \
+             settle it by hand and abandon it"
         ),
         Concern::Undo => format!(
             "the run may have been undone since, and no check can rule that out. Look up {steps}: retry if the run's \

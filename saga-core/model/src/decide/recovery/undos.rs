@@ -9,6 +9,7 @@ use crate::contract::{KeyMemory, QuietPeriod, StepContract};
 use crate::decide::attempts::key_expiry::is_forgotten;
 use crate::decide::inputs::retries::allows_retry;
 use crate::decide::{CRASH_LIMIT, Next, Situation, start};
+use crate::definition::Definition;
 use crate::journal::{CatchUp, Phase, RetryCause, StepState};
 use crate::recovery::Concern;
 use crate::run::CallNumber;
@@ -30,6 +31,7 @@ pub(crate) fn require_standing_effects(at: &Situation<'_>, state: &CatchUp) -> P
     let mut in_question: Vec<&str> = unconfirmed(at, state).map(|effect| &*effect.step.step).collect();
     // An unwind starts the `after_undo` saga, such as an apology by email, even if it has nothing to undo.
     if let Some(after_undo) = at.definition.after_undo()
+        && at.definition.child(after_undo).is_none_or(Definition::has_remote_effect)
         && !is_unwind_ruled_out(at, state)
     {
         in_question.push(after_undo);
@@ -104,7 +106,7 @@ fn may_have_undone_anything(at: &Situation<'_>, state: &CatchUp) -> bool {
 }
 
 /// An unwind would have removed every effect from before the loss, so one that still exists rules it out.
-fn is_unwind_ruled_out(at: &Situation<'_>, state: &CatchUp) -> bool {
+pub(super) fn is_unwind_ruled_out(at: &Situation<'_>, state: &CatchUp) -> bool {
     let before_the_loss = &at.run.settled_calls()[..state.shared_results];
     state.has_pivot || before_the_loss.iter().any(|call| state.confirmed.contains(call))
 }

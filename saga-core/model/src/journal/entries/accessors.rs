@@ -145,7 +145,9 @@ impl Entry {
         match self {
             Entry::SignalReceived { signal: item, .. }
             | Entry::ChildReported { item, .. }
-            | Entry::Recovery(RecoveryEvent::ChildCaughtUp { item, .. })
+            | Entry::Recovery(
+                RecoveryEvent::ChildCaughtUp { item, .. } | RecoveryEvent::ChildHasSameOutcome { item, .. },
+            )
             | Entry::EffectReported { item, .. }
             | Entry::Paused { item, .. }
             | Entry::Resumed { item, .. }

@@ -38,6 +38,22 @@ pub enum RecoveryEvent {
         /// When a worker noticed the change.
         changed: Timestamp,
     },
+    /// This child cannot have had the other outcome in the lost period, and tells its parent. Since journal format 17.
+    #[non_exhaustive]
+    SameOutcome {
+        /// Whether the child is about to complete. Otherwise it is about to fail.
+        completes: bool,
+    },
+    /// A child has reported its [`RecoveryEvent::SameOutcome`]. Since journal format 17.
+    #[non_exhaustive]
+    ChildHasSameOutcome {
+        /// The call that started the child.
+        call: CallNumber,
+        /// The number of the child's message in the run's inbox.
+        item: u64,
+        /// Whether the child completes.
+        completes: bool,
+    },
 }
 
 impl RecoveryEvent {
@@ -68,8 +84,12 @@ impl RecoveryEvent {
             RecoveryEvent::Doubted(call)
             | RecoveryEvent::Confirmed(call)
             | RecoveryEvent::DoubtedByServerChange { call, .. }
+            | RecoveryEvent::ChildHasSameOutcome { call, .. }
             | RecoveryEvent::ChildCaughtUp { call, .. } => Some(call),
-            RecoveryEvent::Started(_) | RecoveryEvent::CaughtUp | RecoveryEvent::StartChecked(_) => None,
+            RecoveryEvent::Started(_)
+            | RecoveryEvent::SameOutcome { .. }
+            | RecoveryEvent::CaughtUp
+            | RecoveryEvent::StartChecked(_) => None,
         }
     }
 }

@@ -21,7 +21,7 @@ impl Run {
         let is_open = step.status == StepStatus::Open;
         let is_valid = match entry {
             Entry::ChildRecalled { .. } | Entry::ChildReported { .. } | Entry::ReviewOpened { .. } => true,
-            Entry::Recovery(RecoveryEvent::ChildCaughtUp { .. }) => true,
+            Entry::Recovery(RecoveryEvent::ChildCaughtUp { .. } | RecoveryEvent::ChildHasSameOutcome { .. }) => true,
             Entry::StepDone { by, .. } => child.gone && is_open && *by == By::Person,
             Entry::StepFailed { .. } => child.gone && is_open,
             Entry::Undone { by, .. } => child.gone && !is_open && *by == By::Person,

@@ -208,6 +208,10 @@ impl Run {
             Entry::Recovery(RecoveryEvent::ChildCaughtUp { call, item, was_idle }) => {
                 self.note_child_caught_up(call, item, was_idle)?
             }
+            Entry::Recovery(RecoveryEvent::SameOutcome { .. }) => self.note_same_outcome()?,
+            Entry::Recovery(RecoveryEvent::ChildHasSameOutcome { call, item, completes }) => {
+                self.note_child_outcome(call, item, completes)?
+            }
             Entry::Recovery(RecoveryEvent::CaughtUp) => self.end_recovery()?,
 
             // Entries that only consume an inbox item.
@@ -318,6 +322,10 @@ fn is_allowed_in_review(entry: &Entry) -> bool {
             | Entry::ClaimDenied { .. }
             | Entry::ClaimReleased { .. }
             | Entry::Handover(_)
-            | Entry::Recovery(RecoveryEvent::Started(_) | RecoveryEvent::ChildCaughtUp { .. })
+            | Entry::Recovery(
+                RecoveryEvent::Started(_)
+                    | RecoveryEvent::ChildCaughtUp { .. }
+                    | RecoveryEvent::ChildHasSameOutcome { .. }
+            )
     )
 }

@@ -3,7 +3,7 @@
 use super::{Before, Rejection};
 use crate::contract::Class;
 use crate::exchange::FailureReport;
-use crate::journal::entries::{By, Decision, Entry, Phase, RecoveryEvent};
+use crate::journal::entries::{By, Decision, Entry, Look, Phase, RecoveryEvent};
 use crate::journal::state::{
     Attempts, CallState, CatchUp, Doubted, RetryCause, Run, StepStatus, UnansweredAttempt, Written,
 };
@@ -51,9 +51,9 @@ impl Run {
 
         // The results that the previous recovery has checked stay checked, unless the new period starts earlier. If
         // that recovery was for 10:00 and this one is for 9:00, it took the results of that hour for shared ones.
-        let (used_results, trusted_results) = match self.latest_recovery() {
-            Some(previous) if previous.lost.since <= since => (previous.used_results, previous.trusted_results),
-            _ => (0, 0),
+        let trusted_results = match self.latest_recovery() {
+            Some(previous) if previous.lost.since <= since => previous.trusted_results,
+            _ => 0,
         };
         CatchUp {
             lost: LostPeriod { since, ..lost },
@@ -68,11 +68,13 @@ impl Run {
             unguarded_requests: self.unguarded_requests(since),
             has_unguarded_unwind: self.has_unguarded_unwind(since, lost.until),
             earlier_reviews: self.reviews.len(),
-            used_results: used_results.max(shared_results),
             trusted_results: trusted_results.max(shared_results),
-            path_reviews: 0,
             has_pivot: self.settled_calls()[..shared_results].iter().any(is_passed_pivot),
             doubted: BTreeMap::new(),
+            found: BTreeSet::new(),
+            absent: BTreeSet::new(),
+            child_outcomes: BTreeMap::new(),
+            has_vouched: false,
             children: BTreeMap::new(),
             confirmed: BTreeSet::new(),
             dismissed: BTreeSet::new(),
@@ -173,6 +175,17 @@ impl Run {
         Ok(())
     }
 
+    pub(super) fn note_same_outcome(&mut self) -> Result<(), Rejection> {
+        self.catch_up_mut().ok_or(NOT_RECOVERING)?.has_vouched = true;
+        Ok(())
+    }
+
+    pub(super) fn note_child_outcome(&mut self, call: CallNumber, item: u64, completes: bool) -> Result<(), Rejection> {
+        self.catch_up_mut().ok_or(NOT_RECOVERING)?.child_outcomes.insert(call, completes);
+        self.inbox_taken.push(item);
+        Ok(())
+    }
+
     pub(super) fn end_recovery(&mut self) -> Result<(), Rejection> {
         let state = self.catch_up_mut().ok_or(NOT_RECOVERING)?;
         state.is_over = true;
@@ -193,9 +206,9 @@ impl Run {
         if self.active_recovery().is_none() {
             return;
         }
-        self.track_results(before);
         match entry {
             Entry::WaitElapsed { call } => self.track_elapsed_wait(*call),
+            Entry::Looked { call, found: Look::NotApplied, .. } => self.track_absent_effect(*call),
             Entry::StepDone { call, by, .. } => self.track_completed_step(*call, *by),
             Entry::SignalReceived { .. } | Entry::ChildReported { .. } => self.forget_dismissed_stop(),
             Entry::ReviewSettled { review, decision, .. } => self.dismiss_concern(*review, decision, before),
@@ -217,16 +230,10 @@ impl Run {
         }
     }
 
-    fn track_results(&mut self, before: Before) {
-        let has_new_call = self.calls.len() > before.calls;
-        let has_new_result = self.settled_calls().len() > before.results;
-        let Some(state) = self.catch_up_mut() else { return };
-        if has_new_call {
-            state.used_results = before.results;
-        }
-        // A person has accepted the path only up to here. A new result can lead to a new choice.
-        if has_new_result {
-            state.dismissed.remove(&(Concern::Path, None));
+    fn track_absent_effect(&mut self, call: CallNumber) {
+        let is_own_doing = self.step(call).is_some_and(|step| step.undo.started > 0);
+        if !is_own_doing && let Some(state) = self.catch_up_mut() {
+            state.absent.insert(call);
         }
     }
 
@@ -243,6 +250,14 @@ impl Run {
     }
 
     fn track_completed_step(&mut self, call: CallNumber, by: By) {
+        // The effect may be this execution's own if it has sent the step, even before it knew of the loss.
+        if by != By::Reply
+            && self.is_in_doubt_only_from_restore(call)
+            && let Some(state) = self.catch_up_mut()
+            && state.unguarded_requests.iter().all(|(sent, ..)| *sent != call)
+        {
+            state.found.insert(call);
+        }
         let Ok(step) = self.step_mut(call) else { return };
         // From here on, the checks of the step ask whether its effect still exists.
         step.forget_checks();
@@ -282,10 +297,9 @@ impl Run {
         let call = review.call;
         let Some(state) = self.catch_up_mut() else { return };
         if concern == Concern::Path {
-            state.trust_path(before.results);
-        } else {
-            state.dismissed.insert((concern, call));
+            state.trusted_results = before.results;
         }
+        state.dismissed.insert((concern, call));
     }
 
     /// Records that, according to a person, the effects that the checks did not find exist after all.

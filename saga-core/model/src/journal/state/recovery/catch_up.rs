@@ -6,9 +6,6 @@ use crate::recovery::{Concern, LostPeriod};
 use crate::run::{CallNumber, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most reviews of one run's path. A polling loop would otherwise open one for each iteration.
-const MAX_PATH_REVIEWS: u8 = 3;
-
 /// The state of a run's latest recovery. The parent module explains the terms.
 ///
 /// A *result* is the outcome of a call. Each count of results is a position in `Run::settled_calls`.
@@ -48,13 +45,8 @@ pub(crate) struct CatchUp {
     pub(in crate::journal) earlier_reviews: usize,
 
     // The path. A result that differs from that of the lost execution may lead the body to other effects.
-    /// The number of results that the body had when it made its latest call. The path was checked before that call, so
-    /// only later results can lead to a new choice.
-    pub(in crate::journal) used_results: usize,
     /// The number of results that need no review: they are shared, or a person has accepted the path that they led to.
     pub(in crate::journal) trusted_results: usize,
-    /// How often a person has accepted the path. At [`MAX_PATH_REVIEWS`], the rest of the path counts as accepted too.
-    pub(crate) path_reviews: u8,
 
     // The findings of the recovery so far.
     /// Whether the lost execution is known to have passed its pivot, and so cannot have unwound. Either the pivot is
@@ -62,6 +54,14 @@ pub(crate) struct CatchUp {
     pub(crate) has_pivot: bool,
     /// The open steps that the recovery has put in doubt, because the lost execution may have sent them.
     pub(crate) doubted: BTreeMap<CallNumber, Doubted>,
+    /// The steps whose effects a check or a person has found before this execution sent them.
+    pub(crate) found: BTreeSet<CallNumber>,
+    /// The steps of which a check has found no effect: the lost execution has not had it, or has undone it.
+    pub(crate) absent: BTreeSet<CallNumber>,
+    /// The children that cannot have had the other outcome in the lost period. The flag is set if the child completes.
+    pub(crate) child_outcomes: BTreeMap<CallNumber, bool>,
+    /// Whether this run has told its parent the same about itself.
+    pub(crate) has_vouched: bool,
     /// The children that have caught up, and so cannot have completed in the lost period. The flag is set if the child
     /// has only waited, and so cannot have failed either.
     pub(crate) children: BTreeMap<CallNumber, bool>,
@@ -75,19 +75,6 @@ pub(crate) struct CatchUp {
 impl CatchUp {
     /// Returns whether this concern needs no further review of the run as a whole.
     pub(crate) fn has_dismissed(&self, concern: Concern) -> bool {
-        let has_had_last_path_review = concern == Concern::Path && self.path_reviews >= MAX_PATH_REVIEWS;
-        self.dismissed.contains(&(concern, None)) || has_had_last_path_review
-    }
-
-    /// Returns whether the next review of the path also covers all later results.
-    pub(crate) fn is_last_path_review(&self) -> bool {
-        self.path_reviews + 1 >= MAX_PATH_REVIEWS
-    }
-
-    /// Records that a person has accepted the path of the first `results` results.
-    pub(in crate::journal) fn trust_path(&mut self, results: usize) {
-        self.dismissed.insert((Concern::Path, None));
-        self.trusted_results = results;
-        self.path_reviews = MAX_PATH_REVIEWS.min(self.path_reviews + 1);
+        self.dismissed.contains(&(concern, None))
     }
 }

@@ -237,12 +237,6 @@ impl Run {
         &self.settled_calls()[state.trusted_results..]
     }
 
-    /// Returns those of [`Run::untrusted_results`] that no call has followed yet.
-    pub(crate) fn unused_results(&self) -> &[CallNumber] {
-        let Some(state) = self.active_recovery() else { return &[] };
-        &self.settled_calls()[state.used_results.max(state.trusted_results)..]
-    }
-
     /// Returns whether a person has ruled out a lost `once` claim for the call with this number.
     pub(crate) fn trusts_claim(&self, call: usize) -> bool {
         self.optional().recovery.trusted_claim == Some(call)

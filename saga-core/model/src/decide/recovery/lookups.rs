@@ -1,0 +1,92 @@
+//! A recovering run looks things up before it asks a person.
+//!
+//! The checks show how far the lost execution has come. For example, a run's first step puts a hold on a card, and its
+//! check finds none. Then this order is new, or the lost execution has undone it. Either way, nothing is left that this
+//! execution could fail to repeat, so it need not ask about its path.
+
+use super::{Precondition, paths, undos, write};
+use crate::contract::{Defaults, StepContract};
+use crate::decide::Situation;
+use crate::decide::inputs::lost_inputs;
+use crate::decide::steps::unknown_outcome::resolve_doubt;
+use crate::journal::{CatchUp, Look, RecoveryEvent, RunPhase, StepState};
+use crate::run::CallNumber;
+
+/// Returns whether the engine's defaults call the checks that only save a review. Saved schedules of simulations count
+/// each check, so earlier defaults do not.
+fn is_enabled(at: &Situation<'_>) -> bool {
+    at.retries.version() >= Defaults::V1
+}
+
+/// Returns whether the step's check may yet show if the lost execution has sent it.
+pub(super) fn is_unfinished(at: &Situation<'_>, step: &StepState, contract: &StepContract) -> bool {
+    let may_answer = match step.check.look {
+        None => step.check.last.is_none(),
+        Some(Look::NotYet) => step.check.again.is_some(),
+        Some(Look::NotApplied | Look::Pending | Look::CannotTell) => false,
+    };
+    is_enabled(at) && contract.verification.is_some() && may_answer
+}
+
+/// Passes once no check is left that could show where the lost execution has stopped.
+pub(super) fn finish(at: &Situation<'_>, state: &CatchUp) -> Precondition {
+    let goes_forward = at.run.phase == RunPhase::Forward && at.run.held.is_none();
+    if !is_enabled(at) || !goes_forward {
+        return Ok(());
+    }
+    // A cancel is repeated just after the start of its order, for example, while the first step is being looked up.
+    for (call, step) in at.run.open_steps() {
+        if at.run.is_in_doubt_only_from_restore(call)
+            && step.running().is_none()
+            && let Some(contract) = at.definition.step(&step.step)
+            && is_unfinished(at, step, contract)
+        {
+            let next = resolve_doubt(at, call, step, contract);
+            if !next.opens_review() {
+                return Err(next);
+            }
+        }
+    }
+    undos::require_finished_checks(at, state)
+}
+
+/// Returns a step that the checks have ruled out, and past which the lost execution has therefore left no effect.
+pub(super) fn lost_end(at: &Situation<'_>, state: &CatchUp) -> Option<CallNumber> {
+    // A check no longer finds a reservation because the lost execution has confirmed it, for example. The check of that
+    // later step then shows that the lost execution went on.
+    let last_found = state.found.last();
+    let mut candidates = state.absent.iter().filter(|call| Some(*call) > last_found);
+    candidates.find(|call| paths::ends_at(at, state, **call)).copied()
+}
+
+/// Returns whether a child's checks show that it had this outcome in the lost period, if it had one.
+///
+/// A found effect proves that only if one execution was lost. Suppose that a parcel was refused and refunded, then shipped
+/// after a first restore, and that a second restore has lost both. The trust rules that out.
+pub(super) fn has_same_outcome(at: &Situation<'_>, state: &CatchUp, call: CallNumber, step: &StepState) -> bool {
+    lost_inputs::is_trusted(at) && state.child_outcomes.get(&call) == Some(&step.output().is_some())
+}
+
+/// Has a child tell its parent that the lost execution cannot have had the other outcome, if the checks show that.
+///
+/// For example, a parent refunds each parcel whose child fails. If the child has found its label, the lost execution has
+/// not failed, and the parent need not ask about a refund.
+pub(crate) fn vouch_for_outcome(at: &Situation<'_>, state: &CatchUp, completes: bool) -> Precondition {
+    if at.run.parent.is_none() || state.has_vouched {
+        return Ok(());
+    }
+    let is_other_outcome_ruled_out = if completes {
+        undos::is_unwind_ruled_out(at, state) || state.found.iter().any(|call| would_show_an_unwind(at, *call))
+    } else {
+        lost_end(at, state).is_some_and(|call| paths::is_needed_to_complete(at, call))
+    };
+    if is_other_outcome_ruled_out {
+        return Err(write(RecoveryEvent::SameOutcome { completes }));
+    }
+    Ok(())
+}
+
+fn would_show_an_unwind(at: &Situation<'_>, call: CallNumber) -> bool {
+    let contract = at.run.step(call).and_then(|step| at.definition.step(&step.step));
+    contract.is_some_and(|contract| contract.is_compensable() && contract.detects_undo())
+}

@@ -1,0 +1,203 @@
+//! Orders whose requests are repeated after a restore. Their checks answer what a person would be asked.
+
+use super::site::{Outcome, Site, work};
+use saga_core::decide::State;
+use saga_core::journal::Decision;
+use saga_core::operator::OperatorAction;
+use saga_core::time::hours;
+use saga_core::{
+    CheckResult, Defaults, EngineBuilder, Handle, PlainFailure, Saga, Signal, StepCx, UndoCx, all, child, saga, signal,
+    step,
+};
+use serde::{Deserialize, Serialize};
+
+#[derive(Serialize, Deserialize, Signal)]
+pub struct Verdict(bool);
+
+/// Records an effect, unless the service has its key.
+fn apply(site: &Site, effect: String) -> Outcome {
+    let mut books = site.books();
+    if !books.wires.contains(&effect) {
+        books.wires.push(effect);
+    }
+    Ok(())
+}
+
+fn count(site: &Site, suffix: &str) -> usize {
+    site.books().wires.iter().filter(|effect| effect.ends_with(suffix)).count()
+}
+
+async fn void(cx: &UndoCx<Site>) -> Outcome {
+    apply(cx.env(), format!("{} voided", cx.effect_key()))
+}
+
+async fn find(cx: &StepCx<Site>) -> Outcome<CheckResult<()>> {
+    let stands = count(cx.env(), cx.key()) == 1 && count(cx.env(), &format!("{} voided", cx.key())) == 0;
+    Ok(if stands { CheckResult::Applied(()) } else { CheckResult::NotApplied })
+}
+
+fn apply_unless_voided(cx: &StepCx<Site>) -> Outcome {
+    if count(cx.env(), &format!("{} voided", cx.key())) == 1 {
+        return Err(PlainFailure::refused("this key was cancelled"));
+    }
+    apply(cx.env(), cx.key().to_owned())
+}
+
+#[step(compensable(undo = void), verifiable(check = find, detects_undo), idempotent(key))]
+pub async fn hold(cx: &StepCx<Site>) -> Outcome {
+    apply_unless_voided(cx)
+}
+
+#[step(compensable(undo = void), verifiable(check = find, detects_undo), idempotent(key))]
+pub async fn label(cx: &StepCx<Site>) -> Outcome {
+    if cx.env().books().is_down {
+        return Err(PlainFailure::refused("no labels today"));
+    }
+    apply_unless_voided(cx)
+}
+
+#[step(irreversible, verifiable(check = find), idempotent(key))]
+pub async fn capture(cx: &StepCx<Site>) -> Outcome {
+    apply(cx.env(), cx.key().to_owned())
+}
+
+#[step(irreversible, verifiable(check = find), idempotent(key))]
+pub async fn dispatch(cx: &StepCx<Site>, is_heavy: bool) -> Outcome {
+    if is_heavy {
+        return Err(PlainFailure::refused("no van"));
+    }
+    apply(cx.env(), cx.key().to_owned())
+}
+
+#[step(irreversible, retriable, idempotent(key))]
+pub async fn refund(cx: &StepCx<Site>) -> Outcome {
+    apply(cx.env(), cx.key().to_owned())
+}
+
+#[saga(version = 1, owner = "warehouse")]
+pub async fn parcel(cx: &mut Saga, is_heavy: bool) -> Outcome {
+    label(cx).await?;
+    dispatch(cx, is_heavy).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn basket(cx: &mut Saga, parcels: Vec<bool>) -> Outcome {
+    hold(cx).await?;
+    let Some(Verdict(true)) = signal::<Verdict>(cx).within(hours(24)).await else {
+        return Err(PlainFailure::refused("fraud"));
+    };
+    capture(cx).await?;
+    all!(cx, is_heavy in parcels => {
+        if child(cx, parcel(is_heavy)).await.is_err() {
+            refund(cx).await?;
+        }
+        Ok::<(), PlainFailure>(())
+    })
+    .await?;
+    Ok(())
+}
+
+fn builder(site: &Site) -> EngineBuilder<Site> {
+    site.builder().defaults(Defaults::V1).saga_with_children::<basket>()
+}
+
+/// Returns a site whose store has the key policy of the defaults.
+async fn open_site() -> Site {
+    let site = Site::new();
+    work(builder(&site)).await;
+    site
+}
+
+async fn place(site: &Site, key: &str) -> Handle<basket> {
+    let run = site.client().start(basket(vec![false, true])).key(key).await.unwrap();
+    work(builder(site)).await;
+    run
+}
+
+async fn order(site: &Site, key: &str, passes: bool) -> State {
+    let run = place(site, key).await;
+    // A repeated order whose hold was voided has ended already.
+    drop(run.send(Verdict(passes)).await);
+    work(builder(site)).await;
+    run.status().await.unwrap().state
+}
+
+async fn trust(site: &Site) {
+    site.perform(OperatorAction::TrustClaims { saga: "basket".into() }).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_order_needs_no_person() {
+    let site = open_site().await;
+    site.lose(async {}).await;
+    assert_eq!(order(&site, "honest", true).await, State::Completed);
+    assert_eq!(order(&site, "fraud", false).await, State::Refused);
+    assert_eq!([":capture", ":dispatch", ":refund"].map(|step| count(&site, step)), [1, 1, 1]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_repeated_order_needs_no_person_and_has_no_new_effect() {
+    for (passes, end) in [(true, State::Completed), (false, State::Refused)] {
+        let site = open_site().await;
+        order(&site, "earlier", true).await;
+        site.lose(async { assert_eq!(order(&site, "lost", passes).await, end) }).await;
+        let effects = site.books().wires.clone();
+        trust(&site).await;
+        assert_eq!(order(&site, "lost", passes).await, end, "{:?}", site.reviews().await);
+        assert_eq!(site.books().wires, effects);
+        assert!(site.finish().await.is_accepted());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_repeated_cancel_needs_a_person_only_if_the_hold_stands() {
+    for (was_cancelled, reviews) in [(true, &[][..]), (false, &["restored_stop"])] {
+        let site = open_site().await;
+        let run = place(&site, "open").await;
+        let cancel = async || {
+            run.cancel("customer", "too slow").await.map(drop).unwrap();
+            work(builder(&site)).await;
+        };
+        site.lose(async {
+            if was_cancelled {
+                cancel().await;
+            }
+        })
+        .await;
+        cancel().await;
+        assert_eq!(site.review_codes().await, reviews);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn another_verdict_than_the_lost_one_reaches_a_person_despite_the_trust() {
+    let site = open_site().await;
+    order(&site, "earlier", true).await;
+    site.lose(async { assert_eq!(order(&site, "lost", true).await, State::Completed) }).await;
+    trust(&site).await;
+    assert_eq!(order(&site, "lost", false).await, State::Review);
+    assert_eq!(site.review_codes().await, ["restored_path"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_parcel_that_was_refunded_and_ships_now_reaches_a_person() {
+    let site = open_site().await;
+    order(&site, "earlier", true).await;
+    site.books().is_down = true;
+    site.lose(async { assert_eq!(order(&site, "lost", true).await, State::Completed) }).await;
+    site.books().is_down = false;
+    trust(&site).await;
+    order(&site, "lost", true).await;
+    assert_eq!(site.review_codes().await, ["restored_path"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn without_the_trust_a_repeated_order_asks_once() {
+    let site = open_site().await;
+    site.lose(async { assert_eq!(order(&site, "lost", true).await, State::Completed) }).await;
+    assert_eq!(order(&site, "lost", true).await, State::Review);
+    site.decide("restored_path", Decision::Retry).await;
+    let run = place(&site, "lost").await;
+    assert_eq!(run.status().await.unwrap().state, State::Completed);
+}

@@ -1,0 +1,89 @@
+//! Restored sagas whose checks replace reviews. Each schedule must still leave nothing behind unnoticed.
+
+use super::restores::{book, find, is_ready, mail, wire};
+use saga_core::simulate::{Explore, World, explore};
+use saga_core::time::hours;
+use saga_core::{Defaults, PlainFailure, RunsOn, Saga, Signal, StepCx, all, child, saga, signal, step};
+use serde::{Deserialize, Serialize};
+
+type Outcome = Result<(), PlainFailure>;
+
+#[derive(Serialize, Deserialize, Signal)]
+pub struct Verdict(bool);
+
+#[step(irreversible, retriable, idempotent(key))]
+pub async fn refund(cx: &StepCx<World>) -> Outcome {
+    cx.env().apply(cx.key());
+    Ok(())
+}
+
+#[step(irreversible, verifiable(check = find), idempotent(key))]
+pub async fn capture(cx: &StepCx<World>, _item: &str) -> Outcome {
+    cx.env().apply(cx.key());
+    Ok(())
+}
+
+#[track_caller]
+fn prove<S: RunsOn<World>>(exploration: Explore<S, World>) {
+    let summary = exploration.defaults(Defaults::V1).restores().only_walks().walks(400, 1).prove();
+    assert!(summary.events["restore"] > 20, "{summary}");
+}
+
+#[saga(version = 1, owner = "warehouse")]
+pub async fn parcel(cx: &mut Saga) -> Outcome {
+    book(cx, "label").await?;
+    wire(cx, "dispatch").await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn basket(cx: &mut Saga) -> Outcome {
+    book(cx, "hold").await?;
+    let Some(Verdict(true)) = signal::<Verdict>(cx).within(hours(24)).await else {
+        return Err(PlainFailure::refused("fraud"));
+    };
+    capture(cx, "payment").await?;
+    all!(cx, _item in [1, 2] => {
+        if child(cx, parcel()).await.is_err() {
+            refund(cx).await?;
+        }
+        Ok::<(), PlainFailure>(())
+    })
+    .await?;
+    Ok(())
+}
+
+#[test]
+fn an_order_with_a_verdict_and_parcels_leaves_nothing_behind() {
+    let order = || explore(basket).environment(World::clone).child::<parcel>().signal(Verdict(true));
+    prove(order());
+    prove(order().signal(Verdict(false)));
+}
+
+/// The lost execution has had another effect before the step that the check rules out.
+#[saga(version = 1, owner = "shop")]
+pub async fn detour(cx: &mut Saga) -> Outcome {
+    if !*is_ready(cx).await? {
+        mail(cx).await?;
+    }
+    wire(cx, "payout").await?;
+    Ok(())
+}
+
+/// The lost execution may have undone its booking, but not the mail that followed it.
+#[saga(version = 1, owner = "shop")]
+pub async fn apology(cx: &mut Saga) -> Outcome {
+    book(cx, "seat").await?;
+    if !*is_ready(cx).await? {
+        mail(cx).await?;
+        return Err(PlainFailure::refused("sold out"));
+    }
+    Err(PlainFailure::refused("too late"))
+}
+
+#[test]
+fn a_step_without_an_effect_hides_no_other_effect() {
+    let whole = |summary: saga_core::simulate::Summary| assert!(summary.events["restore"] > 20, "{summary}");
+    whole(explore(detour).environment(World::clone).defaults(Defaults::V1).faults(0).restores().prove());
+    whole(explore(apology).environment(World::clone).defaults(Defaults::V1).faults(0).restores().prove());
+}
