@@ -13,6 +13,11 @@ use saga_store::known_server::{self, KnownServer};
 use saga_store::{
     Change, OperatorStateStore, Page, Refused, RunFilter, RunRow, StateChange, StoredState, recovery, start_keys,
 };
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long a finish waits for the runs that have just started. With derived IDs, each may repeat a lost one.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 impl Operator {
     /// Starts a recovery from the loss of all commits since this time.
@@ -96,17 +101,22 @@ impl Operator {
     }
 
     async fn require_caught_up(&self, recovery: &Recovery) -> ActionResult<()> {
-        let behind = self.client.work_behind(recovery).await?;
-        if behind.is_empty() {
+        let confirmed = self.client.now().await?;
+        let patience_ends = Instant::now() + PATIENCE;
+        let mut behind = self.client.work_behind(recovery, confirmed).await?;
+        while !behind.examples.is_empty() && behind.is_under_way && Instant::now() < patience_ends {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            behind = self.client.work_behind(recovery, confirmed).await?;
+        }
+        if behind.examples.is_empty() {
             return Ok(());
         }
         invalid_state(&format!(
             "some work has not caught up with the lost period. The oldest is {}. A signal or a `once` step that it \
              repeats after the finish can double an effect. Start the workers, decide the reviews, resume \
              paused runs and sagas, and wait for the sleeps that fit into the lost period. Then try again. Use \
-             `--force` if this work repeats neither, or if it is all new: with derived run IDs, \
-             any start may be a repeated one",
-            behind.join(", ")
+             `--force` if this work repeats neither, or if it is all new",
+            behind.examples.join(", ")
         ))
     }
 

@@ -11,6 +11,7 @@ use crate::client::if_readable;
 use crate::{OperatorClient, open_states};
 use saga_engine::{ClientError, storage::codec};
 use saga_model::decide::State;
+use saga_model::identity::is_keyed_run;
 use saga_model::journal::Run;
 use saga_model::recovery::Recovery;
 use saga_model::run::{RunId, Timestamp};
@@ -21,28 +22,53 @@ use saga_store::{ListedState, OperatorStore, RunFilter, RunPages, RunRow, Schedu
 
 const MAX_EXAMPLES: usize = 5;
 
+/// The oldest of the schedules and runs that may still repeat work of the lost period by themselves.
+pub(crate) struct WorkBehind {
+    pub(crate) examples: Vec<String>,
+    /// Whether all of them are runs that have started since the recovery and need no person, so that they end soon.
+    pub(crate) is_under_way: bool,
+}
+
 impl OperatorClient {
-    /// Describes the oldest of the schedules and runs that may still repeat work of the lost period by themselves.
-    pub(crate) async fn work_behind(&self, recovery: &Recovery) -> Result<Vec<String>, ClientError> {
-        let mut behind = Vec::new();
+    /// Finds the work that is behind. The operator has confirmed at `confirmed` that all lost starts were repeated.
+    pub(crate) async fn work_behind(
+        &self,
+        recovery: &Recovery,
+        confirmed: Timestamp,
+    ) -> Result<WorkBehind, ClientError> {
+        let mut examples = Vec::new();
         for row in schedules(&*self.store).await? {
-            behind.extend(describe_if_behind(&row, recovery.lost.until));
+            examples.extend(describe_if_behind(&row, recovery.lost.until));
         }
-        behind.truncate(MAX_EXAMPLES);
+        examples.truncate(MAX_EXAMPLES);
+        let mut is_under_way = examples.is_empty();
         for candidate in self.candidates(recovery).await?.into_iter().rev() {
-            if behind.len() == MAX_EXAMPLES {
+            if examples.len() == MAX_EXAMPLES {
                 break;
             }
-            let is_behind = match if_readable(self.client.inspect(candidate.run).await)? {
-                Some(run) => candidate.is_behind(&run, recovery),
+            let Candidate { run: id, created, state, .. } = candidate;
+            let is_behind = match if_readable(self.client.inspect(id).await)? {
+                Some(run) => candidate.is_behind(&run, recovery) && !self.is_from_start_after(run, confirmed).await?,
                 // Without its journal, any run that is old enough may be behind.
-                None => candidate.created <= recovery.lost.until,
+                None => created <= recovery.lost.until,
             };
             if is_behind {
-                behind.push(format!("run {} ({}) of {}", candidate.run, candidate.state.name(), candidate.created));
+                examples.push(format!("run {id} ({}) of {created}", state.name()));
+                is_under_way &= created > recovery.lost.until && state != State::Review.into();
             }
         }
-        Ok(behind)
+        Ok(WorkBehind { examples, is_under_way })
+    }
+
+    /// Returns whether a caller has started this run, or its topmost ancestor, with a key after this time. New orders
+    /// keep arriving during a recovery, and must not keep it open.
+    async fn is_from_start_after(&self, mut run: Run, time: Timestamp) -> Result<bool, ClientError> {
+        while run.started > time {
+            let Some(parent) = run.parent else { return Ok(is_keyed_run(run.id)) };
+            let Some(parent) = if_readable(self.client.inspect(parent.run).await)? else { break };
+            run = parent;
+        }
+        Ok(false)
     }
 
     /// Returns the open runs whose journals have to be read, newest first. Most open runs still wait as they did in the
