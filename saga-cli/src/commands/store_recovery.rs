@@ -88,9 +88,6 @@ fn describe(recovery: &RecoveryView) -> String {
         let Some(text) = concern(code) else { continue };
         fact(code, format!("{}: {}", counted(count, "review"), text.problem));
         fact("", format!("`{saga} run list --state review --code {code}`"));
-        if let Some(action) = text.batch {
-            fact("", format!("`{saga} batch start {action} --code {code} --reason TEXT --dry-run`"));
-        }
     }
     let steps = recovery_steps(recovery);
     if !steps.is_empty() {

@@ -131,16 +131,18 @@ async fn following_the_advice_after_a_restore_pays_each_invoice_once() {
     saga(&format!("{finish} --dry-run"), 0, "every signal, answer and cancel of the lost period was sent again");
     saga(&format!("{finish} --yes"), 0, "");
     saga("store check", 4, "1 open run, 0 waiting, 1 review");
-    saga("batch start retry --reason outage --yes", 3, "select it by the code `restored_stop`");
-    let batch = advice(&company, "batch start");
-    saga(&batch, 0, "You confirm that no signal was lost");
+    saga("batch start retry --reason outage --yes", 3, "(`restored_stop`) needs a fact about this run");
+    assert!(!saga("recovery show", 0, "restored_stop").contains("batch"));
+    // No batch is offered, but a script may still name the code.
+    let batch = "batch start retry --code restored_stop --reason checked --dry-run";
+    saga(batch, 0, "You confirm that no signal was lost");
     saga(&batch.replace("--dry-run", "--yes"), 0, "1 of 1 accepted");
     wait_until!(company.command(ADMIN, "store check").status == 0, seconds = 40);
     assert_eq!((company.bank.made("pay"), company.bank.count("pay")), (7, 13));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_overview_shows_a_recovery_and_links_to_its_runs_and_batches() {
+async fn the_overview_shows_a_recovery_and_links_to_its_runs() {
     skip_without!(Chromium, NpmPackages);
     let (company, runs) = restored(2).await;
     let browser = open(&company, ADMIN).await;
@@ -152,9 +154,7 @@ async fn the_overview_shows_a_recovery_and_links_to_its_runs_and_batches() {
     browser.open("/").await;
     browser.wait_for_text("The store has lost commits").await;
     browser.check_page("recovery").await;
-    browser.click(".recovery a[href*=batches]").await;
-    browser.wait_for_text("You confirm that no signal was lost").await;
-    browser.check_page("recovery-batch").await;
+    assert!(!company.page(ADMIN, "GET /").await.text.contains("/batches/new"));
     browser.open(&format!("/runs/{}/reviews/1", runs[0])).await;
     browser.wait_for_text("the run: may have continued in the lost period").await;
     browser.wait_for_text("Checked: stop waiting").await;

@@ -5,7 +5,7 @@ use crate::display;
 use crate::error::PageResult;
 use crate::fields::Fields;
 use maud::{Markup, html};
-use saga_core::operator::{RecoveryView, Right};
+use saga_core::operator::RecoveryView;
 use saga_operator::text::{concern, counted, recovery_steps, run_count};
 
 pub(crate) async fn notices(context: &RequestContext) -> PageResult<Markup> {
@@ -39,12 +39,7 @@ fn progress(context: &RequestContext, recovery: &RecoveryView) -> Markup {
                 @for (code, count) in &recovery.reviews { @if let Some(text) = concern(code) {
                     @let runs = Fields::default().with("state", Some("review")).with("code", Some(code));
                     dt { code { (code) } }
-                    dd {
-                        a href=(url("/runs", &runs)) { (counted(count, "review")) } ": " (text.problem) ". "
-                        @if context.operator.may_not(Right::Act).is_none() {
-                            a href=(url("/batches/new", &runs.with("do", text.batch))) { "Decide in a batch\u{2026}" }
-                        }
-                    }
+                    dd { a href=(url("/runs", &runs)) { (counted(count, "review")) } ": " (text.problem) }
                 } }
             }
             ol { @for step in recovery_steps(recovery) { li { (display::message(step)) } } }

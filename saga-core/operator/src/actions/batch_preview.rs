@@ -379,7 +379,7 @@ impl Builder<'_> {
         {
             let code = concern.code().name();
             return skip(format!(
-                "a retry would dismiss its review about lost commits: select it by the code `{code}`"
+                "its review about lost commits (`{code}`) needs a fact about this run: decide it there"
             ));
         }
         let has_note = match self.plan(review.run, Some(review.review), run).await? {

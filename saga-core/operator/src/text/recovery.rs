@@ -8,13 +8,14 @@ use saga_model::recovery::Concern;
 pub const START_RECOVERY: &str = "Each open run then looks up, repeats or reviews what it may have done since. Until you \
     finish the recovery, timeouts of those runs and all `once` steps open reviews. This cannot be taken back.";
 
-/// The statement that a person makes by trusting the claims of a saga.
-pub const TRUST_CLAIMS: &str = "You confirm that no call of this saga repeats a `once` key that another call used in the \
-    lost period. Otherwise its effect is doubled. Open reviews stay open. This cannot be taken back.";
+/// The statement that a person makes by trusting a saga.
+pub const TRUST_CLAIMS: &str = "You confirm that the lost signals of this saga are repeated unchanged, that none of its \
+    calls repeats a `once` key that another call used in the lost period, and that you have not restored that period \
+    before. Otherwise an effect can be doubled or left behind. Open reviews stay open. This cannot be taken back.";
 
 /// The statement that a person makes by finishing a recovery.
-pub const FINISH_RECOVERY: &str = "You confirm that every signal, answer and cancel of the lost period was sent again, and \
-    that the missing and the unguarded runs were reconciled with the services' records.\n\
+pub const FINISH_RECOVERY: &str = "You confirm that every signal, answer and cancel of the lost period was sent again, that \
+    every lost start was repeated or settled by hand, and that the unguarded runs were compared with the services.\n\
     From now on, a missing signal counts as never sent, so a timeout can undo its run without a review. A `once` step is \
     sent if the store has no claim for it, and a lost start that is repeated gets new keys. Open reviews stay open.";
 
@@ -24,21 +25,13 @@ pub const FINISH_RECOVERY: &str = "You confirm that every signal, answer and can
 pub struct ConcernText {
     /// The problem, as a phrase that follows "the run" or the name of a step.
     pub problem: &'static str,
-    /// The batch action that usually follows the operator's check.
-    pub batch: Option<&'static str>,
 }
 
 /// Describes an error code, if it is one of a recovery.
 pub fn concern(code: &str) -> Option<ConcernText> {
     let code = Code::named(code)?;
-    let batch = match Concern::ALL.into_iter().find(|concern| concern.code() == code)? {
-        Concern::Step => None,
-        Concern::Missing => Some("compensate"),
-        Concern::Stop | Concern::Path | Concern::Undo | Concern::UndoKey | Concern::Twice | Concern::Claim => {
-            Some("retry")
-        }
-    };
-    Some(ConcernText { problem: code.problem(), batch })
+    let is_about_a_loss = Concern::ALL.into_iter().any(|concern| concern.code() == code);
+    if is_about_a_loss { Some(ConcernText { problem: code.problem() }) } else { None }
 }
 
 /// Returns the command with the flag that selects the recovery's shard.
@@ -57,13 +50,15 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
     let saga = recovery_command(recovery);
     let is_open = recovery.finished.is_none();
     if is_open {
-        if recovery.reviews.contains_key(Code::RestoredOnce.name()) {
+        if recovery.trusted_sagas.is_empty() {
             steps.push(format!(
-                "New runs stop before their once-only steps. If a saga cannot repeat a key of the lost period, let it \
-                 continue: `{saga} recovery trust SAGA --reason TEXT`."
+                "Spare a saga's runs their reviews, if its signals will be repeated unchanged and its run key is its \
+                 `once` key: `{saga} recovery trust SAGA --reason TEXT`."
             ));
         }
-        steps.push("Have every signal, answer and cancel of the lost period sent again.".to_owned());
+        steps.push(
+            "Repeat the starts of the lost period, then its cancels, and then its signals and answers.".to_owned(),
+        );
     }
     if !recovery.reviews.is_empty() {
         steps.push("Compare the runs in review with the services' records, and decide them.".to_owned());
@@ -72,7 +67,7 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
         // `{from:.10}` below keeps only the date of a timestamp.
         let [from, to] = [recovery.since, recovery.until].map(|time| time.to_string());
         steps.push(format!(
-            "Find the runs that are missing altogether, with each service's statement: `saga reconcile FILE --step STEP \
+            "If a start cannot be repeated, or has no derived ID, find its effects with each service's statement: `saga reconcile FILE --step STEP \
              --from {from:.10} --to {to:.10}`. Before you complete or undo an effect of no run by hand, check that no \
              open run or schedule is still going to repeat it."
         ));
