@@ -19,14 +19,14 @@ pub(crate) enum RecoveryCommand {
     Show,
     /// Lists the runs that may have acted before their workers knew of the loss, and may never review that
     Unguarded,
-    /// Lets a saga's `once` steps continue without reviews, if none of them repeats a key of the lost period
+    /// Spares a saga's runs reviews, if its lost signals are repeated unchanged and no call repeats a lost `once` key
     Trust {
         /// The name of the saga
         saga: String,
         #[command(flatten)]
         reason: ReasonArg,
     },
-    /// Confirms that all lost signals, answers and cancels were sent again, and that the missing runs were reconciled
+    /// Confirms that all lost signals, answers and cancels were sent again, and all lost starts repeated or settled
     Finish {
         /// Finishes although restored runs have not caught up. A signal or a `once` step that they repeat later can double
         /// an effect

@@ -11,7 +11,7 @@ use crate::process::{Surroundings, eventually};
 use backup::Backup;
 use deployment::Deployment;
 use operator::{Finding, Operator, text};
-use report::{Loss, RUNS};
+use report::{Loss, People, RUNS};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
@@ -23,11 +23,17 @@ const LOST_PERIOD: Duration = Duration::from_secs(60);
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs `cargo build -p saga-cli`, and takes a few minutes"]
 async fn the_books_agree_after_a_point_in_time_recovery() {
-    let (mut deployment, loss, target, _backup) = restore_under_load().await;
-    Operator(&deployment).start_recovery(&target);
-    Operator(&deployment).repeat_cancels();
-    deployment.start_workers();
-    recover(deployment, &loss).await;
+    let (deployment, loss, _backup) = start_recovery_after_a_restore().await;
+    let people = recover(deployment, &loss, Starts::Repeated).await;
+    assert!(people.of_open_runs * 20 <= people.open_runs, "{people:?}");
+    assert_eq!(people.of_new_runs, 0, "{people:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs `cargo build -p saga-cli`, and takes a few minutes"]
+async fn without_an_access_log_each_missing_order_reaches_a_person() {
+    let (deployment, loss, _backup) = start_recovery_after_a_restore().await;
+    recover(deployment, &loss, Starts::Lost).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -45,19 +51,36 @@ async fn the_books_agree_after_a_lagging_standby_is_promoted() {
     deployment.replace_database(standby).await;
 
     eventually("a worker has started a recovery", async || !Operator(&deployment).recovery().is_null()).await;
-    Operator(&deployment).repeat_cancels();
-    recover(deployment, &loss).await;
+    Operator(&deployment).trust_orders();
+    recover(deployment, &loss, Starts::Repeated).await;
 }
 
 /// Shows that the drill can fail.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "takes a few minutes"]
-async fn without_a_recovery_orders_are_paid_twice() {
+async fn without_a_recovery_the_books_differ() {
     let (mut deployment, _, _, _backup) = restore_under_load().await;
     deployment.start_workers();
-    eventually("an effect is doubled", async || !deployment.doubled_effects().is_empty()).await;
     sleep(Duration::from_secs(20)).await;
-    eprintln!("doubled: {:?}", deployment.doubled_effects());
+    let orders = books::orders(&deployment.outside.pool).await;
+    let is_unknown = |id: &String| orders.iter().all(|order| order.id != *id);
+    let payments = deployment.outside.provider.ledger().payments.clone();
+    assert!(payments.iter().any(|payment| payment.state == "captured" && is_unknown(&payment.order_id)));
+}
+
+/// Whether the operator has a log from which to repeat the lost orders.
+#[derive(Clone, Copy, PartialEq)]
+enum Starts {
+    Repeated,
+    Lost,
+}
+
+async fn start_recovery_after_a_restore() -> (Deployment, Loss, Backup) {
+    let (mut deployment, loss, target, backup) = restore_under_load().await;
+    Operator(&deployment).start_recovery(&target);
+    Operator(&deployment).trust_orders();
+    deployment.start_workers();
+    (deployment, loss, backup)
 }
 
 /// Leaves the workers stopped. Also returns the target time, and the backup, whose archive the new server still uses.
@@ -76,28 +99,36 @@ async fn restore_under_load() -> (Deployment, Loss, String, Backup) {
 }
 
 /// Follows the runbook from the point at which the workers run.
-async fn recover(mut deployment: Deployment, loss: &Loss) {
+async fn recover(mut deployment: Deployment, loss: &Loss, starts: Starts) -> People {
     let (operator, started) = (Operator(&deployment), Instant::now());
     let recovery = operator.recovery();
     let until = text(&recovery["until"]);
     eprintln!("{recovery}");
+    if starts == Starts::Repeated {
+        operator.repeat_orders().await;
+    }
+    operator.repeat_cancels().await;
     operator.resend_webhooks().await;
-    print_findings("before the reviews", &operator.reconcile());
-
-    operator.decide_until(|| operator.can_finish()).await;
-    settle_missing_runs(&deployment).await;
+    if starts == Starts::Lost {
+        operator.decide_until(|| operator.can_finish()).await;
+        settle_missing_runs(&deployment).await;
+    }
+    operator.decide_until(|| operator.finish_recovery()).await;
     let new = deployment
         .select(&format!("{RUNS} WHERE saga = 'order' AND state = 'completed' AND created > '{until}'"))
         .len();
     assert!(new > 0, "no new order has completed during the recovery");
-    operator.decide_until(|| operator.finish_recovery()).await;
     eprintln!("finished after {:.0?}, in which {new} new orders completed", started.elapsed());
 
     deployment.traffic.phase.send_replace(Phase::Finished);
     (&mut deployment.customers).await.unwrap();
     Operator(&deployment).decide_until(|| no_open_run(&deployment)).await;
-    loss.print(&deployment);
+    let people = loss.count_people(&deployment);
     check_books(&deployment).await;
+    if starts == Starts::Repeated {
+        assert_eq!(Operator(&deployment).reconcile(), []);
+    }
+    people
 }
 
 fn no_open_run(deployment: &Deployment) -> Result<(), String> {
@@ -119,9 +150,11 @@ async fn settle_missing_runs(deployment: &Deployment) {
     let (statements, findings, runs) = (operator.statements(), operator.reconcile(), deployment.select(RUNS));
     print_findings("after the reviews", &findings);
     let is_reported = |step, key: &str| findings.contains(&Finding { step, kind: "of_no_run".into(), key: key.into() });
-    for (step, keys) in statements {
-        for key in keys.iter().filter(|key| key.split_once(':').is_some_and(|(run, _)| !runs.contains(run))) {
-            assert!(is_reported(step, key), "{key} has no run, and was not reported");
+    for (step, lines) in statements {
+        for (key, status) in lines {
+            let has_no_run = key.split_once(':').is_some_and(|(run, _)| !runs.contains(run));
+            let stands = !matches!(status, "voided" | "cancelled");
+            assert!(!(has_no_run && stands) || is_reported(step, &key), "{key} has no run, and was not reported");
         }
     }
     let unguarded = operator.unguarded_runs();
@@ -130,7 +163,7 @@ async fn settle_missing_runs(deployment: &Deployment) {
     // The operator's corrections must not hide a doubled effect.
     assert_eq!(deployment.doubled_effects(), [""; 0]);
     let mut payments = deployment.outside.provider.ledger().payments.clone();
-    payments.retain(|payment| is_reported("payments.authorize", &payment.key));
+    payments.retain(|payment| payment.state != "voided" && is_reported("payments.authorize", &payment.key));
     for payment in &payments {
         operator.settle_by_hand(&payment.order_id).await;
     }

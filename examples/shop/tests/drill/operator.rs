@@ -62,7 +62,7 @@ impl Operator<'_> {
     }
 
     pub(super) fn finish_recovery(&self) -> Result<(), String> {
-        let (count, reason) = (self.unguarded_runs().len().to_string(), "webhooks resent, statements reconciled");
+        let (count, reason) = (self.unguarded_runs().len().to_string(), "access log and webhooks replayed");
         self.saga(&["recovery", "finish", "--compared", &count, "--reason", reason]).map(drop)
     }
 
@@ -71,13 +71,20 @@ impl Operator<'_> {
         SystemTime::UNIX_EPOCH + Duration::from_secs_f64(self.0.outside.database.sql(&query).unwrap().parse().unwrap())
     }
 
-    pub(super) fn repeat_cancels(&self) {
-        let open = self.0.select("SELECT id FROM orders WHERE status = 'open'");
-        let cancelled = self.0.traffic.cancels.since(self.start_of_loss()).into_iter().map(Order::id);
-        for id in cancelled.filter(|id| open.contains(id)) {
-            if let Err(refusal) = self.saga(&["run", "cancel", &id, "--reason", "in the access log"]) {
-                eprintln!("{id} is not cancelled again: {refusal}");
-            }
+    pub(super) fn trust_orders(&self) {
+        self.saga(&["recovery", "trust", "order", "--reason", "one run and one fraud check for each order"]).unwrap();
+    }
+
+    /// Replays the orders of the access log.
+    pub(super) async fn repeat_orders(&self) {
+        for order in self.0.traffic.orders.since(self.start_of_loss()) {
+            self.0.traffic.place(order).await;
+        }
+    }
+
+    pub(super) async fn repeat_cancels(&self) {
+        for order in self.0.traffic.cancels.since(self.start_of_loss()) {
+            self.0.traffic.cancel(order).await;
         }
     }
 
@@ -87,16 +94,21 @@ impl Operator<'_> {
         }
     }
 
-    /// Lists each step's effects at its service: by idempotency key if it has one, and otherwise by the service's ID.
-    pub(super) fn statements(&self) -> [(&'static str, Vec<String>); 5] {
+    /// Exports each step's effects at its service, with their statuses. A line has the idempotency key if the step has
+    /// one, and otherwise the service's ID.
+    pub(super) fn statements(&self) -> [(&'static str, Vec<(String, &'static str)>); 5] {
         let (provider, carrier) = (self.0.outside.provider.ledger(), self.0.outside.depot.ledger());
         let (payments, labels) = (|| provider.payments.iter().cloned(), || carrier.labels.iter().cloned());
+        let hold_status = |state| if state == "held" { "authorised" } else { state };
+        let label_status = |state| if state == "cancelled" { state } else { "paid" };
+        let captures = payments().filter(|hold| hold.state == "captured");
+        let dispatches = labels().filter(|label| label.state == "dispatched");
         [
-            ("payments.authorize", payments().filter(|hold| hold.state != "voided").map(|hold| hold.key).collect()),
-            ("payments.capture", payments().filter(|hold| hold.state == "captured").map(|hold| hold.id).collect()),
-            ("payments.refund", provider.refunds.iter().map(|refund| refund.key.clone()).collect()),
-            ("buy_label", labels().filter(|label| label.state != "cancelled").map(|label| label.key).collect()),
-            ("dispatch", labels().filter(|label| label.state == "dispatched").map(|label| label.id).collect()),
+            ("payments.authorize", payments().map(|hold| (hold.key, hold_status(hold.state))).collect()),
+            ("payments.capture", captures.map(|hold| (hold.id, "captured")).collect()),
+            ("payments.refund", provider.refunds.iter().map(|refund| (refund.key.clone(), "succeeded")).collect()),
+            ("buy_label", labels().map(|label| (label.key, label_status(label.state))).collect()),
+            ("dispatch", dispatches.map(|label| (label.id, "completed")).collect()),
         ]
     }
 
@@ -104,7 +116,8 @@ impl Operator<'_> {
         let (recovery, file, mut findings) = (self.recovery(), tempfile::NamedTempFile::new().unwrap(), Vec::new());
         let [from, to] = ["since", "until"].map(|end| &text(&recovery[end])[..10]);
         for (step, lines) in self.statements() {
-            std::fs::write(&file, format!("reference\n{}\n", lines.join("\n"))).unwrap();
+            let lines = String::from_iter(lines.iter().map(|(reference, status)| format!("{reference},{status}\n")));
+            std::fs::write(&file, format!("reference,status\n{lines}")).unwrap();
             let mut arguments = vec!["reconcile", file.path().to_str().unwrap(), "--step", step];
             arguments.extend(["--from", from, "--to", to, "--key-column", "reference", "--amount-column", "none"]);
             if matches!(step, "payments.capture" | "dispatch") {
@@ -167,7 +180,7 @@ impl Operator<'_> {
             // The restored store has accepted a cancel for an order that was already paid.
             "restored_stop" if has("captured") => "abandon",
             "restored_once" | "restored_undo" | "restored_stop" => "retry",
-            // The fraud check and the carrier repeat their verdicts, so the run repeats the effects that it lacks.
+            // The fraud check and the carrier repeat their verdicts, so the run is sure to repeat the effects that it lacks.
             "restored_path" => "retry",
             _ => panic!("the runbook has no advice for {review:#}"),
         }

@@ -12,6 +12,15 @@ pub(super) struct Loss {
     missing: BTreeSet<String>,
 }
 
+/// How many runs needed a person.
+#[derive(Debug)]
+pub(super) struct People {
+    /// The number of runs that were open in the backup.
+    pub(super) open_runs: usize,
+    pub(super) of_open_runs: usize,
+    pub(super) of_new_runs: usize,
+}
+
 impl Loss {
     /// Compares the servers, before any worker uses the restored one.
     pub(super) fn between(old: &Cluster, restored: &Cluster) -> Loss {
@@ -26,15 +35,15 @@ impl Loss {
         Loss { open, missing: &select(old, RUNS) - &select(restored, RUNS) }
     }
 
-    pub(super) fn print(&self, deployment: &Deployment) {
+    /// Also prints the reviews of each group of runs.
+    pub(super) fn count_people(&self, deployment: &Deployment) -> People {
         let runs = deployment.select(RUNS);
         let repeated = &self.missing & &runs;
         eprintln!("missing runs: {}, of which {} stay missing", self.missing.len(), (&self.missing - &runs).len());
         let new = &(&runs - &self.open) - &repeated;
         let reviews = deployment
             .select("SELECT run, last::json ->> 'code', review FROM saga.saga_reviews WHERE settled_by = 'anna'");
-        for (name, group) in [("open at the loss", &self.open), ("started again by a run", &repeated), ("others", &new)]
-        {
+        let count = |name: &str, group: &BTreeSet<String>| {
             let (mut reviewed, mut codes) = (BTreeSet::new(), BTreeMap::<_, u32>::new());
             for row in reviews.iter().map(|row| Vec::from_iter(row.split('|'))).filter(|row| group.contains(row[0])) {
                 reviewed.insert(row[0]);
@@ -42,6 +51,13 @@ impl Loss {
             }
             let (all, reviewed) = (group.len(), reviewed.len());
             eprintln!("{name}: {all} runs, {} ended alone, {reviewed} needed a person: {codes:?}", all - reviewed);
+            reviewed
+        };
+        count("started again", &repeated);
+        People {
+            open_runs: self.open.len(),
+            of_open_runs: count("open at the loss", &self.open),
+            of_new_runs: count("others", &new),
         }
     }
 }

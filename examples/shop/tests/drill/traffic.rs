@@ -78,6 +78,7 @@ pub(super) struct Traffic {
     pub(super) phase: watch::Sender<Phase>,
     /// The URLs of the shop's running instances.
     pub(super) shops: watch::Sender<Vec<String>>,
+    pub(super) orders: Log,
     pub(super) webhooks: Log,
     pub(super) cancels: Log,
 }
@@ -88,6 +89,7 @@ impl Traffic {
             client: Client::builder().no_proxy().build().unwrap(),
             phase: watch::Sender::new(Phase::Normal),
             shops: watch::Sender::default(),
+            orders: Log::default(),
             webhooks: Log::default(),
             cancels: Log::default(),
         }
@@ -110,6 +112,7 @@ impl Traffic {
 
     async fn customer(self: Arc<Self>, order: Order) {
         self.place(order).await;
+        self.orders.record(order);
         let fraud_check = async {
             drop(timeout(order.fraud_check_delay(), self.wait_for(Phase::Finished)).await);
             self.send_fraud_check(order).await;
@@ -117,7 +120,7 @@ impl Traffic {
         let cancel = async {
             let Some(delay) = order.cancel_delay() else { return };
             drop(timeout(delay, self.wait_for(Phase::Finished)).await);
-            if self.post(order, &format!("/orders/{}/cancel", order.id()), |request| request).await == 202 {
+            if self.cancel(order).await {
                 self.cancels.record(order);
             }
         };
@@ -136,11 +139,16 @@ impl Traffic {
     }
 
     /// Returns whether the order is new to the shop.
-    async fn place(&self, order: Order) -> bool {
+    pub(super) async fn place(&self, order: Order) -> bool {
         let body = json!({ "id": order.id(), "card": order.card(), "items": order.items() });
         let status = self.post(order, "/orders", |request| request.json(&body)).await;
         assert!(matches!(status, 200 | 201), "{body} got {status}");
         status == 201
+    }
+
+    /// Returns whether the shop has accepted the cancel.
+    pub(super) async fn cancel(&self, order: Order) -> bool {
+        self.post(order, &format!("/orders/{}/cancel", order.id()), |request| request).await == 202
     }
 
     pub(super) async fn send_fraud_check(&self, order: Order) {

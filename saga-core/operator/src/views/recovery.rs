@@ -42,7 +42,7 @@ pub struct RecoveryView {
     pub waiting_runs: u64,
     /// The number of open reviews about lost commits, by error code.
     pub reviews: BTreeMap<String, u64>,
-    /// The sagas whose `once` steps open no review. They are hidden from a principal with limited access.
+    /// The sagas whose signals and `once` steps an operator trusts. They are hidden from a principal with limited access.
     pub trusted_sagas: BTreeSet<String>,
     pub(crate) skippable_times: Vec<SkippableTimes>,
 }
