@@ -20,3 +20,4 @@ mod provider;
 mod reconcile;
 mod recovery;
 mod restores;
+mod reviews;

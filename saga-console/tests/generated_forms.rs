@@ -24,7 +24,7 @@ async fn an_answer_is_validated_per_field_and_reaches_the_run() {
     ] {
         assert!(page.text.contains(expected), "{expected}: {}", page.text);
     }
-    assert!(!page.text.contains("It is applied"));
+    assert!(!page.text.contains("Applied: "));
     assert!(get(&shop.app, "eve viewer", "/reviews?reason=answer_wanted").await.text.contains(&path(&review, "")));
 
     let (to, seen, remark) =

@@ -87,7 +87,7 @@ async fn a_review_shows_a_pending_cancellation_and_its_consequences() {
     post(&shop.app, "bert operator", &format!("/runs/{}/cancel", review.run), &cancel).await.location();
     let page = get(&shop.app, "anna operator", &path(&review, "")).await.text;
     assert!(page.contains("BERT</b> cancelled this run") && page.contains("the guests are ill"), "{page}");
-    assert!(page.contains("The run was cancelled: it undoes this effect too"), "{page}");
+    assert!(page.contains("Applied: undo the run"), "{page}");
     assert!(page.contains("a cancel was accepted, so nothing is sent again"), "{page}");
 }
 

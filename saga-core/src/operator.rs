@@ -24,6 +24,7 @@
 
 pub use crate::legacy::{Desk, Moment, ProposedWayBack, Question, WayBack, Who};
 pub use saga_engine::{Adopted, Adopter, Adoption};
+pub use saga_model::decide::{Forecast, RunFate, StepFate};
 pub use saga_operator::FailureCause;
 pub use saga_operator::details::*;
 pub use saga_operator::{
@@ -36,3 +37,4 @@ pub use saga_operator::{
 };
 pub use saga_operator::{BatchOperation, BatchPreview, BatchSelection, ItemOutcome, ItemResult, RunGroup};
 pub use saga_operator::{BreakerState, BreakerView, RecoveryView, UnguardedRun};
+pub use saga_operator::{DecisionPreview, DecisionPreviews};

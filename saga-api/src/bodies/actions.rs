@@ -178,6 +178,8 @@ pub(crate) struct Plan {
     pub(crate) proposes: bool,
     /// For a start: the version of the saga.
     pub(crate) version: Option<u32>,
+    /// For a decision about a review: what it would do to this run, in words.
+    pub(crate) description: Option<String>,
     /// The effects that the action would undo or leave, including those of children.
     pub(crate) effects: Vec<PlannedEffect>,
     /// The error, if a journal cannot be read. The run may then have effects although none are listed.

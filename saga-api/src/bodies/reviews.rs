@@ -3,8 +3,8 @@
 use super::runs::{Money, Payload};
 use super::scalars::{Cursor, Id, ReviewReason, Time};
 use saga_core::journal::{Action, Amount};
-use saga_core::operator::{Answer, ReviewView};
-use saga_operator::SKIP;
+use saga_core::operator::{Answer, DecisionPreviews, ReviewView};
+use saga_operator::{SKIP, text};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -65,6 +65,8 @@ struct Proposal {
 struct Offer {
     /// The last segment of the path that makes this decision.
     decision: &'static str,
+    /// What the decision would do to this run, in words. `null` in a list of reviews.
+    description: Option<String>,
     /// Whether a second person must approve.
     two_people: bool,
     /// The reason why the caller cannot make this decision now.
@@ -88,7 +90,7 @@ impl Review {
         });
         let mut offers = Vec::new();
         for saga_core::operator::Offer { action, two_people, refused, .. } in view.offers {
-            offers.push(Offer { decision: action.name(), two_people, refused });
+            offers.push(Offer { decision: action.name(), description: None, two_people, refused });
         }
         Review {
             run: view.run.into(),
@@ -117,6 +119,17 @@ impl Review {
         if let Some(index) = self.offers.iter().position(|offer| offer.decision == Action::MarkNotApplied.name()) {
             let skip = Offer { decision: SKIP, ..self.offers[index].clone() };
             self.offers.insert(index + 1, skip);
+        }
+    }
+
+    /// Adds to each offer what it would do to the run.
+    pub(crate) fn describe_offers(&mut self, view: &ReviewView, previews: &DecisionPreviews) {
+        for offer in &mut self.offers {
+            let wording = match Action::named(offer.decision) {
+                Some(action) => text::decision(view, action, &previews.of(action)),
+                None => text::skip(view, &previews.of_skip()),
+            };
+            offer.description = Some(wording.description);
         }
     }
 }

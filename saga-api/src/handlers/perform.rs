@@ -47,6 +47,7 @@ pub(super) async fn perform(
             token: plan.token,
             proposes: plan.details.proposes,
             version: plan.details.version,
+            description: None,
             effects: Vec::new(),
             effects_unknown: None,
             warnings: Vec::new(),

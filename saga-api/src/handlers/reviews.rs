@@ -9,8 +9,11 @@ use crate::bodies::reviews::{Review, ReviewDetails, ReviewList};
 use crate::bodies::scalars::{Cursor, PageSize, PlainDecision};
 use crate::call::Call;
 use crate::problem::{Kind, Problem};
+use saga_core::decide::Planned;
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{CarriedOut, Consequences, OperatorAction, PlannedEffect, ReviewView};
+use saga_core::operator::{
+    CarriedOut, Consequences, DecisionPreview, OperatorAction, PlannedEffect, ReviewView, StepFate,
+};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Page, Refused, ReviewFilter, ReviewQuery};
 use saga_core::{Payload, RunId, Timestamp};
@@ -54,6 +57,7 @@ pub(super) async fn show(call: Call, _: NoParameters) -> Result<ReviewDetails, P
     if call.operator.offers_skip(view).await? {
         review.offer_skip();
     }
+    review.describe_offers(view, &call.operator.preview_decisions(view).await?);
     Ok(ReviewDetails {
         review,
         failed_decision: failed.map(|entry| entry.words),
@@ -121,7 +125,7 @@ pub(super) async fn approve(call: Call, body: Approve) -> Result<ActionResult, P
         seen: None,
         output,
     };
-    // A skip undoes nothing, unlike the mark that stands for it in a proposal.
+    // A proposal shows a skip as a mark.
     let skips = call.operator.proposal_name(&view).await? == Some(SKIP);
     let proposed = if skips { None } else { view.proposed.as_ref().map(|proposed| proposed.action) };
     settle(&call, &view, action, proposed, body.common(), wait_or_default(body.wait.as_ref()))
@@ -156,7 +160,8 @@ async fn make_decision(
     settle(call, &view, action, Some(kind), common, wait).await
 }
 
-/// Performs an action that would settle a review with the decision `kind`, and waits for a worker to carry it out.
+/// Performs an action that would settle a review with the decision `kind`, and waits for a worker to carry it out. A
+/// skip has no `kind`.
 async fn settle(
     call: &Call,
     view: &ReviewView,
@@ -169,25 +174,50 @@ async fn settle(
         return Ok(result);
     }
     let (mut result, _) = perform(call, Some(view.run), action, common).await?;
-    let fate = |effect: &PlannedEffect| {
-        let is_under_review = !effect.is_in_child && Some(effect.under) == view.call;
-        match view.consequences(kind?, Vec::new()) {
-            Consequences::Undoes(_) => Some(text::undo(effect.planned.plan)),
-            Consequences::MayUndo(_) if !is_under_review => {
-                Some(format!("{} if the saga gives up", text::undo(effect.planned.plan)))
-            }
-            Consequences::Leaves(_) => Some("remains".to_owned()),
-            _ => None,
-        }
-    };
-    add_effects(call, view.run, &mut result, fate).await?;
-    if let Some(plan) = &mut result.plan {
-        plan.warnings.extend(call.operator.review_warning(view).await?);
+    if result.plan.is_some() {
+        add_preview(call, view, kind, &mut result).await?;
     }
     if result.result == Progress::Accepted {
         result.result = wait_for_worker(call, (view.run, view.review, view.length), wait).await?;
     }
     Ok(result)
+}
+
+/// Adds what the decision would do to the plan of a dry run.
+async fn add_preview(
+    call: &Call,
+    view: &ReviewView,
+    kind: Option<Action>,
+    result: &mut ActionResult,
+) -> Result<(), Problem> {
+    let previews = call.operator.preview_decisions(view).await?;
+    let preview = kind.map_or_else(|| previews.of_skip(), |action| previews.of(action));
+    add_effects(call, view.run, result, |effect| fate(view, &preview, effect)).await?;
+    if let Some(plan) = &mut result.plan {
+        let wording = match kind {
+            Some(action) => text::decision(view, action, &preview),
+            None => text::skip(view, &preview),
+        };
+        plan.description = Some(wording.description);
+        plan.warnings.extend(call.operator.review_warning(view).await?);
+    }
+    Ok(())
+}
+
+/// Describes what a decision does to an effect that the run or one of its descendants has now, if anything.
+fn fate(view: &ReviewView, preview: &DecisionPreview, effect: &PlannedEffect) -> Option<String> {
+    let undo_in = |plan: &[Planned]| {
+        let of_call = plan.iter().find(|planned| planned.call == effect.under)?;
+        Some(text::undo(if effect.is_in_child { effect.planned.plan } else { of_call.plan }))
+    };
+    let sends_undo = preview.forecast.as_ref().is_some_and(|forecast| forecast.step == Some(StepFate::UndoSent));
+    match &preview.consequences {
+        Consequences::Leaves(_) => Some("remains".to_owned()),
+        Consequences::Undoes(plan) => undo_in(plan),
+        _ if sends_undo && Some(effect.under) == view.call => Some(text::undo(effect.planned.plan)),
+        Consequences::MayUndo(plan) => Some(format!("{} if the saga gives up", undo_in(plan)?)),
+        _ => None,
+    }
 }
 
 /// Repeats the response to the first request with this call's key, including a worker's rejection.

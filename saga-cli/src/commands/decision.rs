@@ -8,8 +8,8 @@ use crate::screen::{Screen, print_message};
 use saga_core::decide::{Plan, Planned, State};
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::operator::{
-    ActionOutcome, Answer, CarriedOut, Consequences, Operator, OperatorAction, PlannedEffect, Refusal, ReviewView,
-    is_sensitive,
+    ActionOutcome, Answer, CarriedOut, Consequences, DecisionPreview, Operator, OperatorAction, PlannedEffect, Refusal,
+    ReviewView, is_sensitive,
 };
 use saga_core::{RunId, Status};
 use saga_operator::text::{self, PlanLine, stall_or_error};
@@ -72,17 +72,16 @@ pub(super) fn describe_undos(plan: &[Planned], effects: &[PlannedEffect], undo: 
 /// Returns a decision's consequences for the run's effects, as data and as text. Shown to proposers and approvers.
 pub(super) async fn consequences(
     operator: &Operator,
-    view: &ReviewView,
-    action: Action,
+    run: RunId,
+    decision: &DecisionPreview,
 ) -> Result<(Option<Preview>, String), Exit> {
-    let Preview { unknown, plan, effects } = preview(operator, view.run).await?;
-    let (prefix, describe, plan): (&str, fn(&Preview) -> String, Vec<Planned>) = match view.consequences(action, plan) {
+    let (prefix, describe, plan): (&str, fn(&Preview) -> String, _) = match &decision.consequences {
         Consequences::Undoes(plan) => ("", describe_plan, plan),
         Consequences::MayUndo(plan) => ("The saga may then undo earlier steps.\n", describe_plan, plan),
         Consequences::Leaves(plan) => ("", describe_remaining, plan),
         _ => return Ok((None, String::new())),
     };
-    let preview = Preview { unknown, plan, effects };
+    let preview = Preview { plan: plan.clone(), ..preview(operator, run).await? };
     let text = format!("{prefix}{}", describe(&preview));
     Ok((Some(preview), text))
 }
@@ -119,6 +118,8 @@ struct Decided<'a> {
 #[derive(Serialize)]
 struct DryRunDetails {
     two_people: bool,
+    /// What the decision would do to this run, in words.
+    description: String,
     #[serde(flatten)]
     preview: Option<Preview>,
 }
@@ -138,12 +139,12 @@ pub(super) async fn decide(
     let decide = OperatorAction::Decide { run, review, decision, seen: Some(view.length) };
     let mut request = Request::new(operator, decide, reason, String::new()).await?;
     warn_of_early_mark(operator, view, action).await?;
-    let (plan, plan_text) = consequences(operator, view, action).await?;
-    let status = status_of(operator, run).await?;
-    let cancelled = cancelled(&status);
+    let preview = operator.preview_decisions(view).await?.of(action);
+    let (plan, plan_text) = consequences(operator, run, &preview).await?;
+    let cancelled = cancelled(&status_of(operator, run).await?);
     let name = action.name().replace('_', " ");
     let key = &view.key;
-    let wording = text::decision(view, action, &status);
+    let wording = text::decision(view, action, &preview);
     let step = view.step.as_ref().map_or_else(String::new, |step| format!(" about `{step}`"));
     let run_name = operator.run_name(run).await?;
     request.intent = Intent::new(
@@ -155,7 +156,7 @@ pub(super) async fn decide(
         format!("{name} question {review} of run {run} ({key})"),
     );
     let two_people = view.offers.iter().any(|offer| offer.action == action && offer.two_people);
-    let mut notes: Vec<&str> = vec![wording.description];
+    let mut notes: Vec<&str> = vec![&wording.description];
     if two_people {
         notes.push("A second person must approve.");
     }
@@ -167,7 +168,7 @@ pub(super) async fn decide(
         _ => Confirm::Yes,
     };
     let request = request.confirmed(confirm, notes.join("\n"));
-    match request.submit(screen, DryRunDetails { two_people, preview: plan }).await {
+    match request.submit(screen, DryRunDetails { two_people, description: wording.description, preview: plan }).await {
         // Scripts written for 0.1.0 match on this text.
         Err(Exit::Refused(message)) if matches!(request.plan.refusal, Some(Refusal::InvalidInput(_))) => {
             Err(Exit::Refused(format!("{message}; the question is open as before")))
@@ -188,13 +189,17 @@ pub(super) async fn skip(operator: &Operator, view: &ReviewView, reason: &str, s
     let request = Request::new(operator, action, reason, intent).await?;
     warn_of_early_mark(operator, view, Action::MarkNotApplied).await?;
     let two_people = request.plan.details.proposes;
-    let mut notes = vec![text::SKIP_STEP.description];
+    let preview = operator.preview_decisions(view).await?.of_skip();
+    let (plan, plan_text) = consequences(operator, run, &preview).await?;
+    let description = text::skip(view, &preview).description;
+    let mut notes: Vec<&str> = vec![&description];
     if two_people {
         notes.push("A second person must approve.");
     }
     notes.extend(cancelled(&status_of(operator, run).await?));
+    notes.push(&plan_text);
     let request = request.confirmed(Confirm::Typed(run_name), notes.join("\n"));
-    let outcome = request.submit(screen, DryRunDetails { two_people, preview: None }).await?;
+    let outcome = request.submit(screen, DryRunDetails { two_people, description, preview: plan }).await?;
     print_outcome(operator, view, outcome, screen).await
 }
 

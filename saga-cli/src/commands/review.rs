@@ -12,11 +12,11 @@ use crate::escape::{key, one_line, quoted};
 use crate::exit::Exit;
 use crate::screen::{Format, Screen, print_table};
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{Expected, Operator, OperatorAction, Proposed, ReviewView};
+use saga_core::operator::{Expected, Offer, Operator, OperatorAction, Proposed, ReviewView};
 use saga_core::store::audit::Recorded;
 use saga_core::store::{Page, ReviewFilter, ReviewQuery};
-use saga_core::{Amount, Payload, Status, Timestamp};
-use saga_operator::text::{SKIP_STEP, age, decision, decision_name, review_name, status_first};
+use saga_core::{Amount, Payload, Timestamp};
+use saga_operator::text::{self, age, decision_name, review_name, status_first};
 use saga_operator::{RunNames, SKIP};
 use serde::Serialize;
 
@@ -111,7 +111,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let choices = Choices::of(&operator, &view).await?;
             let page = ReviewPage { view: &view, amount, cancelled, warning, choices, result, form, notes };
             let name = key(&view.tenant, &operator.run_name(view.run).await?);
-            screen.one(&page, || page.text(&status, &name, *payloads, now))
+            screen.one(&page, || page.text(&name, *payloads, now))
         }
         ReviewCommand::Assign { selector, to } => {
             let ReviewView { run, review, .. } = find_review(&operator, selector).await?;
@@ -192,11 +192,14 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let request = Request::new(&operator, approve, &reason.text, intent).await?;
             // Show the approver everything that the proposer saw.
             warn_of_early_mark(&operator, &view, proposed.action).await?;
-            let mut effects = if name == SKIP {
-                SKIP_STEP.description.to_owned()
+            let previews = operator.preview_decisions(&view).await?;
+            let preview = if name == SKIP { previews.of_skip() } else { previews.of(proposed.action) };
+            let wording = if name == SKIP {
+                text::skip(&view, &preview)
             } else {
-                consequences(&operator, &view, proposed.action).await?.1
+                text::decision(&view, proposed.action, &preview)
             };
+            let mut effects = format!("{}\n{}", wording.description, consequences(&operator, run, &preview).await?.1);
             if let Some(cancelled) = cancelled(&status_of(&operator, run).await?) {
                 effects = format!("{cancelled}\n{effects}");
             }
@@ -246,26 +249,48 @@ struct ReviewPage<'a> {
 }
 
 /// What a [`ReviewView`] cannot say about its offers and its proposal.
-#[derive(Clone, Copy, Serialize)]
+#[derive(Serialize)]
 pub(super) struct Choices {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     offers_skip: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     proposal_name: Option<&'static str>,
+    /// The offered decisions, including a skip.
+    decisions: Vec<Choice>,
+}
+
+/// A decision, and what it would do to this run.
+#[derive(Serialize)]
+struct Choice {
+    name: String,
+    description: String,
+    /// The offer that has its conditions.
+    #[serde(skip)]
+    offer: Offer,
 }
 
 impl Choices {
     pub(super) async fn of(operator: &Operator, view: &ReviewView) -> Result<Choices, Exit> {
-        Ok(Choices {
-            offers_skip: operator.offers_skip(view).await?,
-            proposal_name: operator.proposal_name(view).await?,
-        })
+        let offers_skip = operator.offers_skip(view).await?;
+        let previews = operator.preview_decisions(view).await?;
+        let mut decisions = Vec::new();
+        for offer in &view.offers {
+            // Print the name as `saga review resolve --with` accepts it.
+            let name = decision_name(view, offer.action).trim_start_matches("mark_").replace('_', "-");
+            let description = text::decision(view, offer.action, &previews.of(offer.action)).description;
+            decisions.push(Choice { name, description, offer: offer.clone() });
+            if offers_skip && offer.action == Action::MarkNotApplied {
+                let description = text::skip(view, &previews.of_skip()).description;
+                decisions.push(Choice { name: SKIP.to_owned(), description, offer: offer.clone() });
+            }
+        }
+        Ok(Choices { offers_skip, proposal_name: operator.proposal_name(view).await?, decisions })
     }
 }
 
 impl ReviewPage<'_> {
-    fn text(&self, status: &Status, name: &str, payloads: bool, now: Timestamp) -> String {
-        let mut text = describe_review(self.view, self.choices, status, now);
+    fn text(&self, name: &str, payloads: bool, now: Timestamp) -> String {
+        let mut text = describe_review(self.view, &self.choices, now);
         text.push_str(&format!("    {:<12}{name}\n", "run"));
         if let Some(amount) = &self.amount {
             text.push_str(&format!("    {:<12}{}\n", "amount", quoted(&amount.to_string())));
@@ -342,7 +367,7 @@ fn table_cells(row: &ReviewView, runs: &RunNames, proposals: &ProposalNames, now
     ]
 }
 
-pub(super) fn describe_review(view: &ReviewView, choices: Choices, status: &Status, now: Timestamp) -> String {
+pub(super) fn describe_review(view: &ReviewView, choices: &Choices, now: Timestamp) -> String {
     let about = view.step.as_ref().map_or_else(|| "the run".to_owned(), |step| format!("`{step}`"));
     let mut text = format!(
         "{} of {about}: {}; owner {}, opened {} ago\n",
@@ -379,21 +404,15 @@ pub(super) fn describe_review(view: &ReviewView, choices: Choices, status: &Stat
         fact("proposed", Some(format!("{name} by {by} at {at}: {why}")));
         fact("with value", output.clone());
     }
-    for offer in &view.offers {
+    for Choice { name, description, offer } in &choices.decisions {
         let approval_note = if offer.two_people { " (needs two people)" } else { "" };
         let refused = if offer.refused.is_some() { " (not available to you now)" } else { "" };
-        let description = decision(view, offer.action, status).description;
-        // Print the name as `saga review resolve --with` accepts it.
-        let name = decision_name(view, offer.action).trim_start_matches("mark_").replace('_', "-");
         let command = match offer.action {
             Action::MarkApplied if view.reason == Reason::AnswerWanted => " Use `saga run answer`.",
             Action::Escalate => " Use `saga review escalate`.",
             _ => "",
         };
         text.push_str(&format!("    {name:<14}{description}{command}{approval_note}{refused}\n"));
-        if choices.offers_skip && offer.action == Action::MarkNotApplied {
-            text.push_str(&format!("    {SKIP:<14}{}{approval_note}{refused}\n", SKIP_STEP.description));
-        }
     }
     text
 }

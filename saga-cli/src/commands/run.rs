@@ -247,7 +247,7 @@ async fn describe_run(
     }
     for view in &page.questions {
         let choices = super::review::Choices::of(operator, view).await?;
-        text.push_str(&format!("\n{}", super::review::describe_review(view, choices, status, now)));
+        text.push_str(&format!("\n{}", super::review::describe_review(view, &choices, now)));
     }
     for recorded in &page.deeds {
         text.push_str(&format!("\n{}", describe_record(recorded)));

@@ -35,7 +35,7 @@ async fn each_front_end_offers_a_skip_and_names_a_proposed_one() {
     }
     wait_until!(engine.reviews(Page::first(9)).await.unwrap().len() == 4);
 
-    assert_has(&company.command(ANNA, "review show command").text, "continues without it");
+    assert_has(&company.command(ANNA, "review show command").text, "The step is never applied");
     let skipped = company.command(ANNA, "review resolve command --with skip --reason closed --yes");
     assert_has(&skipped.text, "carried out: skip");
 

@@ -9,10 +9,9 @@ use crate::display;
 use crate::fields::Fields;
 use crate::{components, value_form};
 use maud::{Markup, html};
-use saga_core::Status;
 use saga_core::journal::{Action, Reason};
 use saga_core::operator::{
-    Consequences, Expected, Form, Offer, OperatorAction, Proposed, Refusal, ReviewView, StepPage,
+    DecisionPreviews, Expected, Form, Offer, OperatorAction, Proposed, Refusal, ReviewView, StepPage,
 };
 use saga_operator::SKIP;
 use saga_operator::text::{self, DecisionText};
@@ -24,7 +23,7 @@ pub(crate) struct ReviewForms<'a> {
     pub(crate) step: Option<&'a StepPage>,
     /// The undo plan for the whole run.
     pub(crate) plan: &'a UndoPreview,
-    pub(crate) status: &'a Status,
+    pub(crate) previews: &'a DecisionPreviews,
     /// The expected shape of the step's output, if known.
     pub(crate) output: Option<&'a Expected>,
     /// The fields of the answer, if the review asks for a signal.
@@ -43,19 +42,15 @@ impl ReviewForms<'_> {
         self.review.reason == Reason::AnswerWanted
     }
 
-    /// Renders how a decision changes the run's effects. The proposer and the approver see the same text.
-    fn consequences(&self, action: Action) -> Markup {
-        html! {
-            @match self.review.consequences(action, self.plan.plan.clone()) {
-                Consequences::Undoes(_) => (self.plan.in_order()),
-                Consequences::Leaves(_) => (self.plan.remaining()),
-                Consequences::MayUndo(plan) if !plan.is_empty() => {
-                    p.hint { @if self.status.cancel_requested { "The run then undoes, in this order:" } @else { "The saga may then undo, in this order:" } }
-                    (self.plan.list(&plan, text::undo))
-                },
-                _ => {}
-            }
-        }
+    /// Returns the wording of a decision, and the effects that it changes. The proposer and the approver see the same.
+    fn preview(&self, action: Action) -> (DecisionText, Markup) {
+        let preview = self.previews.of(action);
+        (text::decision(self.review, action, &preview), self.plan.consequences(&preview.consequences))
+    }
+
+    fn preview_of_skip(&self) -> (DecisionText, Markup) {
+        let preview = self.previews.of_skip();
+        (text::skip(self.review, &preview), self.plan.consequences(&preview.consequences))
     }
 }
 
@@ -76,9 +71,8 @@ pub(crate) fn decisions(forms: &ReviewForms<'_>) -> Markup {
 /// Renders a proposal that awaits approval, with everything that the proposer saw.
 fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
     let is_own = forms.context.operator.is_self(&proposed.by);
-    let skips = forms.plans.proposes_skip;
-    let DecisionText { label: name, description, .. } =
-        if skips { text::SKIP_STEP } else { text::decision(forms.review, proposed.action, forms.status) };
+    let (DecisionText { label, description, .. }, consequences) =
+        if forms.plans.proposes_skip { forms.preview_of_skip() } else { forms.preview(proposed.action) };
     let approval = forms.plans.approval.as_ref();
     let refusal = approval.and_then(|plan| plan.refusal.as_ref());
     let needs_output = refusal == Some(&Refusal::OutputRequired);
@@ -91,10 +85,10 @@ fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
     let rejection_reason = if was_approval { None } else { submitted_reason };
     html! {
         div.proposal {
-            p { b { (proposed.by) } " proposes: " b { (name) } ". " small { (description) } }
+            p { b { (proposed.by) } " proposes: " b { (label) } ". " small { (display::message(&description)) } }
             (components::quote(&proposed.why))
             @if let Some(output) = &proposed.output { div.proposed-value { @if forms.asks_for_answer() { "The answer is " } @else { "The step returned " } (components::value(forms.context, output)) } }
-            @if !skips { (forms.consequences(proposed.action)) }
+            (consequences)
             @match blocking_refusal {
                 Some(refusal) => (approval_refusal(refusal)),
                 None => form method="post" action=(forms.url("approve")) {
@@ -132,10 +126,10 @@ pub(crate) fn approval_refusal(refusal: &Refusal) -> Markup {
 }
 
 fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
-    let DecisionText { label: name, description, .. } = text::decision(forms.review, offer.action, forms.status);
+    let (DecisionText { label, description, .. }, consequences) = forms.preview(offer.action);
     let approval_hint = if offer.two_people { " A second person must approve." } else { "" };
     if let Some(reason) = &offer.refused {
-        return components::disabled_action(name, reason);
+        return components::disabled_action(&label, reason);
     }
     if offer.action == Action::MarkApplied
         && let Some(form) = forms.form
@@ -146,13 +140,13 @@ fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
     let value = |field: &str| if was_submitted { forms.submitted.get(field) } else { None };
     html! {
         details.offer name="offer" id=(offer.action.name()) open[was_submitted] {
-            summary { b { (name) } small { (description) (approval_hint) } }
+            summary { b { (label) } small { (display::message(&description)) (approval_hint) } }
             form method="post" action=(forms.url("decide")) {
                 (components::form_key())
                 (components::plan_field(forms.plans.token(offer.action)))
                 input type="hidden" name="action" value=(offer.action.name());
                 input type="hidden" name="seen" value=(forms.review.length);
-                (forms.consequences(offer.action))
+                (consequences)
                 @match offer.action {
                     Action::Retry => @if let Some(step) = forms.step { p.hint { "Step key: " code.break { (step.key) } } },
                     Action::MarkApplied if forms.review.is_about_a_leftover() => { input type="hidden" name="output" value="null"; },
@@ -171,7 +165,7 @@ fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
                     (components::reason_field(if is_mark { "How you know this (recorded as evidence)" } else { "Reason" }, true, value("why")))
                     (components::confirmation_field(confirmation(offer.action, forms.review.reason)))
                 }
-                button.danger[offer.sensitive] type="submit" { @if offer.two_people { "Propose: " } (name) }
+                button.danger[offer.sensitive] type="submit" { @if offer.two_people { "Propose: " } (label) }
             }
         }
     }
@@ -180,22 +174,23 @@ fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
 /// Renders the form of a skip, if that is offered. It needs the same role and approval as `mark`.
 fn skip_form(forms: &ReviewForms<'_>, mark: &Offer) -> Markup {
     let Some(token) = &forms.plans.skip_token else { return Markup::default() };
-    let DecisionText { label: name, description, .. } = text::SKIP_STEP;
+    let (DecisionText { label, description, .. }, consequences) = forms.preview_of_skip();
     if let Some(reason) = &mark.refused {
-        return components::disabled_action(name, reason);
+        return components::disabled_action(&label, reason);
     }
     let was_submitted = forms.submitted.get("action") == Some(SKIP);
     html! {
         details.offer name="offer" id=(SKIP) open[was_submitted] {
-            summary { b { (name) } small { (description) @if mark.two_people { " A second person must approve." } } }
+            summary { b { (label) } small { (display::message(&description)) @if mark.two_people { " A second person must approve." } } }
             form method="post" action=(forms.url("decide")) {
                 (components::form_key())
                 (components::plan_field(token))
                 input type="hidden" name="action" value=(SKIP);
                 input type="hidden" name="seen" value=(forms.review.length);
+                (consequences)
                 (components::reason_field("Reason", true, if was_submitted { forms.submitted.get("why") } else { None }))
                 (components::confirmation_field(SKIP))
-                button.danger type="submit" { @if mark.two_people { "Propose: " } (name) }
+                button.danger type="submit" { @if mark.two_people { "Propose: " } (label) }
             }
         }
     }

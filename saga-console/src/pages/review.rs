@@ -65,12 +65,13 @@ pub(crate) async fn page(
     };
     let output = context.operator.expected_output(run, review).await?;
     let form = context.operator.answer_form(run, review).await?;
+    let previews = context.operator.preview_decisions(view).await?;
     let forms = ReviewForms {
         context,
         review: view,
         step,
         plan: &plan,
-        status: &run_page.status,
+        previews: &previews,
         output: output.as_ref(),
         form: form.as_ref(),
         submitted: &submitted,
@@ -94,7 +95,7 @@ pub(crate) async fn page(
         div #notices data-live {
             @if let Some(warning) = &warning { p.notice.warn { (display::message(warning)) } }
             @if let Some(holder) = holder { p.notice { "Before you decide, check " a href=(context.run_url(holder)) { "the run that holds the claim" } "." } }
-            (warnings(context, run_page, view, &plan, failed, now))
+            (warnings(context, run_page, view, failed, now))
         }
         div.two {
             div {
@@ -113,7 +114,6 @@ fn warnings(
     context: &RequestContext,
     run_page: &RunPage,
     view: &ReviewView,
-    plan: &UndoPreview,
     failed: Option<&HistoryEntry>,
     now: Timestamp,
 ) -> Markup {
@@ -128,8 +128,7 @@ fn warnings(
                     Some(cancel) => { b { (cancel.deed.actor.name) } " cancelled this run " (display::age(cancel.at, now)) " ago: " (components::quote(&cancel.deed.why)) }
                     None => "This run is being cancelled."
                 }
-                " Once this review is decided, the run undoes its effects."
-                (plan.in_order())
+                " Each decision below says what is then undone."
             }
         }
         @if let Some(failed) = failed { p.notice.warn { "A decision failed " (display::age(failed.at, now)) " ago: " (failed.words) } }

@@ -4,7 +4,7 @@ use crate::context::RequestContext;
 use crate::display;
 use maud::{Markup, html};
 use saga_core::decide::{Plan, Planned};
-use saga_core::operator::PlannedEffect;
+use saga_core::operator::{Consequences, PlannedEffect};
 use saga_core::{ClientError, RunId};
 use saga_operator::text;
 
@@ -30,21 +30,39 @@ impl UndoPreview {
 
     /// Renders the plan for unwinding the whole run.
     pub(crate) fn in_order(&self) -> Markup {
+        self.undos(&self.plan)
+    }
+
+    /// Renders the effects that a decision undoes or leaves.
+    pub(crate) fn consequences(&self, consequences: &Consequences) -> Markup {
         html! {
-            @if let Some(error) = &self.unknown { p.notice.warn { "The effects to undo are unknown: " (display::message(error)) } }
-            @else if self.plan.is_empty() { p.hint { "There is nothing to undo." } }
-            @else { p.hint { "The run's effects are undone in this order:" } (self.list(&self.plan, text::undo)) }
+            @match consequences {
+                Consequences::Undoes(plan) => (self.undos(plan)),
+                Consequences::Leaves(plan) => (self.remaining(plan)),
+                Consequences::MayUndo(plan) if !plan.is_empty() => {
+                    p.hint { "If the saga gives up, it undoes in this order:" }
+                    (self.list(plan, text::undo))
+                },
+                _ => {}
+            }
         }
     }
 
-    /// Renders the effects that remain if the run is abandoned.
-    pub(crate) fn remaining(&self) -> Markup {
+    fn undos(&self, plan: &[Planned]) -> Markup {
+        html! {
+            @if let Some(error) = &self.unknown { p.notice.warn { "The effects to undo are unknown: " (display::message(error)) } }
+            @else if plan.is_empty() { p.hint { "There is nothing to undo." } }
+            @else { p.hint { "The run's effects are undone in this order:" } (self.list(plan, text::undo)) }
+        }
+    }
+
+    fn remaining(&self, plan: &[Planned]) -> Markup {
         html! {
             @if let Some(error) = &self.unknown { p.notice.warn { "Effects may remain, but they are unknown: " (display::message(error)) } }
-            @else if self.plan.is_empty() { p.hint { "No effects remain." } }
+            @else if plan.is_empty() { p.hint { "No effects remain." } }
             @else {
                 p.hint { "These effects, certain or possible, remain and will not be undone:" }
-                (self.list(&self.plan, |_| "remains".to_owned()))
+                (self.list(plan, |_| "remains".to_owned()))
             }
         }
     }

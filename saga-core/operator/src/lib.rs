@@ -49,6 +49,7 @@ pub use views::{
     UndeliveredPlace, details, ended_before,
 };
 pub use views::{BreakerState, BreakerView, RecoveryView, UnguardedRun};
+pub use views::{DecisionPreview, DecisionPreviews};
 pub use views::{Evidence, RunNames, RunView, call_name, diagram, timeline};
 pub use views::{FailingRuns, FailureCause};
 #[cfg(feature = "schedules")]

@@ -11,7 +11,7 @@ use crate::authoring::{
 use crate::storage::new_run;
 use crate::sync::Mutex;
 use saga_model::contract::{Breaker, Keep, KeyMemory, QuietPeriod, RaisedTimeout};
-use saga_model::decide::{RetryDefaults, skip};
+use saga_model::decide::{RetryDefaults, skip, steps_beside_a_pivot};
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::{
     Definition, LimitNotes, NodeKind, On, Origin, ResultShapes, Revealed, Revision, SignalNotes, StepNotes,
@@ -474,6 +474,7 @@ impl Registry {
             approvals: approvals.map(|(name, _)| name.to_owned()).collect(),
             provisional: provisional.map(|step| step.name.to_owned()).collect(),
             skippable: saga.unused_outputs.iter().copied().filter(is_skippable).map(str::to_owned).collect(),
+            beside_pivot: steps_beside_a_pivot(saga.definition),
             input: JsonShape::parameters(input),
             outputs: saga.steps.shapes(schemas).chain(children).collect(),
             signals: Some(signals.collect()),

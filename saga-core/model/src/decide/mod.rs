@@ -11,6 +11,7 @@
 //!
 //! | module | decides |
 //! | --- | --- |
+//! | `forecast` | nothing: it tells an operator what would follow a decision about a review |
 //! | `gates` | what must happen before any decision may take effect |
 //! | `forward`, `unwind` | which call a run attends to next, and when the run ends |
 //! | `steps` | whether an open step is retried, checked, undone, failed or reviewed |
@@ -40,6 +41,7 @@
 
 mod attempts;
 mod calls;
+mod forecast;
 mod forward;
 mod gates;
 mod inbox;
@@ -70,6 +72,7 @@ pub use attempts::takeover::EARLY_TAKEOVERS;
 pub use attempts::{breakers, once};
 pub use calls::children::{child_effects, recaller};
 pub use calls::requests::{check_open_call, recorded_answer};
+pub use forecast::{Forecast, Forecaster, RunFate, StepFate};
 pub use gates::key_review_time;
 pub use inbox::late_items::{LateItem, survive_late_item};
 pub use inbox::requested_review::retrying_calls;
@@ -86,6 +89,7 @@ pub use journal_limit::{JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, journal_
 pub use preview::{Plan, Planned, preview};
 pub use recovery::server_change::is_protected_by_its_check;
 pub use reviews::actions::{actions_aside, legal_actions};
+pub use reviews::step_rules::steps_beside_a_pivot;
 pub use summary::{RunSummary, State};
 pub use values::step_types::{ConversionCache, EnteredValues, StepReader, StepTypes, unread_call};
 pub use values::unread_values::{AFTER_UNDO_CANNOT_START, cause_of_undone_end, unread_answer, unread_input};

@@ -4,8 +4,24 @@ use crate::contract::StepContract;
 use crate::decide::inbox::answers;
 use crate::decide::{Command, Next, Situation};
 use crate::definition::Definition;
-use crate::journal::{Cause, Phase, RunPhase, StepState};
+use crate::journal::{Cause, Phase, Run, RunPhase, StepState};
 use crate::run::{CallNumber, Timestamp};
+
+/// Returns the reason to stop forward work: an accepted cancel or the deadline. Neither applies past the pivot.
+pub(super) fn stop_cause(run: &Run, now: Timestamp) -> Option<Cause> {
+    if run.past_pivot() {
+        return None;
+    }
+    if let Some((by, reason)) = run.cancel.as_deref() {
+        return Some(Cause::Cancelled { by: by.clone(), reason: reason.clone() });
+    }
+    // The deadline limits forward work, and a held child has none left.
+    let has_work_left = run.held.is_none();
+    if has_work_left && run.deadline.is_some_and(|deadline| deadline <= now) {
+        return Some(Cause::DeadlineExceeded);
+    }
+    None
+}
 
 impl Situation<'_> {
     /// Returns the step's contract, or `Next::Diverged` if the definition does not have the step.
@@ -15,20 +31,9 @@ impl Situation<'_> {
         self.definition.step(&step.step).ok_or_else(unknown)
     }
 
-    /// Returns the reason to stop forward work: an accepted cancel or the deadline. Neither applies past the pivot.
+    /// Returns the reason to stop forward work now, if any.
     pub(super) fn stop_cause(&self) -> Option<Cause> {
-        if self.run.past_pivot() {
-            return None;
-        }
-        if let Some((by, reason)) = self.run.cancel.as_deref() {
-            return Some(Cause::Cancelled { by: by.clone(), reason: reason.clone() });
-        }
-        // The deadline limits forward work, and a held child has none left.
-        let has_work_left = self.run.held.is_none();
-        if has_work_left && self.run.deadline.is_some_and(|deadline| deadline <= self.now) {
-            return Some(Cause::DeadlineExceeded);
-        }
-        None
+        stop_cause(self.run, self.now)
     }
 
     /// Calls `proceed` if `instant` has passed or is `None`. Otherwise waits for it.

@@ -10,7 +10,7 @@ use crate::run::RunId;
 use proptest::prelude::*;
 use std::time::Duration;
 
-fn scripts() -> impl Strategy<Value = Script> {
+pub(super) fn scripts() -> impl Strategy<Value = Script> {
     let before = proptest::collection::vec(0..BEFORE_PIVOT, 0..4);
     let pivot = proptest::option::of(BEFORE_PIVOT..BEFORE_PIVOT + PIVOTS);
     let after = proptest::collection::vec(BEFORE_PIVOT + PIVOTS..BEFORE_PIVOT + PIVOTS + AFTER_PIVOT, 0..2);

@@ -83,6 +83,10 @@ pub struct Values {
     /// The steps that an operator may skip after a refusal.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub skippable: BTreeSet<String>,
+    /// The `retriable` steps that can run concurrently with an irreversible call. Definitions of earlier releases do
+    /// not say.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub beside_pivot: BTreeSet<String>,
     /// The indices of the edges that only a successful step takes. A stored edge does not tell this.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub success_edges: BTreeSet<usize>,
@@ -264,6 +268,7 @@ impl Values {
         values.provisional.extend(later.provisional);
         values.revealed = later.revealed;
         values.skippable = later.skippable;
+        values.beside_pivot = later.beside_pivot;
         // The graph is that of the later version, whose body may also redact other values.
         values.success_edges = later.success_edges;
         values.unredacted_parameters = BTreeSet::new();

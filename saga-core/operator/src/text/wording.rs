@@ -1,127 +1,14 @@
-//! Descriptions of decisions, undo plans and step contracts.
+//! Descriptions of undo plans, step contracts and the states of runs.
 
-use crate::views::meaning_of_retry;
 use crate::{PlannedEffect, ReviewView};
 use saga_engine::Status;
 use saga_model::contract::{Idempotency, Reversibility};
 use saga_model::decide::{Plan, Planned, State};
 use saga_model::definition::Promise;
-use saga_model::journal::{Action, Amount, QUARANTINE_REVIEW, Reason, ReviewKind, Violation};
-use saga_model::recovery::Concern;
+use saga_model::journal::{Action, Amount, QUARANTINE_REVIEW, ReviewKind};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::UndeliveredRow;
 use saga_store::audit::AuditRecord;
-
-/// The wording of a decision.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct DecisionText {
-    /// A short label, as on a button.
-    pub label: &'static str,
-    /// The consequences, in full sentences.
-    pub description: &'static str,
-}
-
-/// The wording of a skip.
-pub const SKIP_STEP: DecisionText = DecisionText {
-    label: "Skip the step",
-    description: "The step is never applied, and the run continues without it. If you do its work by hand, mark it as applied instead.",
-};
-
-/// Describes a decision about a review of this run.
-pub fn decision(review: &ReviewView, action: Action, run: &Status) -> DecisionText {
-    let is_cancelled = run.cancel_requested && !run.state.is_terminal();
-    let is_about_run = review.call.is_none();
-    let is_about_undo = matches!(review.reason, Reason::UndoFailed | Reason::UndoRefused);
-    let (label, description) = match action {
-        _ if let Some(text) = Violation::of(&review.last).and_then(|violation| about_violation(violation, action)) => {
-            text
-        }
-        Action::MarkApplied if review.reason == Reason::AnswerWanted => {
-            ("Answer", "The run continues with the answer.")
-        }
-        Action::MarkUndone if review.reason == Reason::Discrepancy => (
-            "Mark as corrected",
-            "The discrepancy is corrected or explained. Closes the review without changing the run.",
-        ),
-        Action::Retry if is_about_run && let Some(concern) = Concern::of(&review.last) => (
-            if concern == Concern::Stop { "Checked: stop waiting" } else { "Checked: continue" },
-            meaning_of_retry(concern),
-        ),
-        Action::Compensate if is_about_run && Concern::of(&review.last).is_some() => (
-            "Undo the whole run",
-            "Undoes the effects in the run's journal, and ends it. Effects of the lost period that the journal lacks stay, so undo those by hand.",
-        ),
-        Action::Retry if is_about_run => ("Try the run again", "A worker continues the run where it stopped."),
-        Action::Retry if is_about_undo => ("Try to undo it again", "Retries the undo under the same key."),
-        Action::Retry => {
-            ("Send the step again", "Retries the step under the same key, so an existing effect is not repeated.")
-        }
-        Action::Verify => ("Look it up", "Asks the remote service whether the effect exists. Changes nothing."),
-        Action::Compensate if is_about_run => ("Undo the whole run", "Undoes all effects of the run, and ends it."),
-        Action::Compensate if is_cancelled => ("Undo it", "Undoes the effect if it exists, and then the earlier ones."),
-        Action::Compensate => ("Undo it", "Undoes the effect if it exists. The saga sees the step as failed."),
-        Action::MarkApplied if is_cancelled => (
-            "It is applied",
-            "The effect exists. The run was cancelled: it undoes this effect too, unless the step declares that its effect may stay.",
-        ),
-        Action::MarkApplied => {
-            ("It is applied", "The effect exists. The run continues with the result that you enter.")
-        }
-        Action::MarkNotApplied if is_cancelled => (
-            "It is not applied",
-            "The effect does not exist. The run was cancelled: it undoes its other effects, and ends.",
-        ),
-        Action::MarkNotApplied if Concern::of(&review.last) == Some(Concern::Step) => {
-            ("It is not applied", "The effect does not exist. The run sends the step now, unless it is being undone.")
-        }
-        Action::MarkNotApplied if review.reason == Reason::UnknownOutcome => (
-            "It is not applied",
-            "The effect does not exist. The saga sees the step as failed, and may undo earlier steps. If an earlier or concurrent step cannot be undone, the run sends a retriable step again instead. The request may still be in progress, so look for the effect only after the step's timeout has passed.",
-        ),
-        Action::MarkNotApplied if run.past_pivot || review.reason == Reason::ForwardExhausted => (
-            "It is not applied",
-            "The effect does not exist. If an earlier or concurrent step cannot be undone, the run sends a retriable step again, under a new key unless it is in doubt. Otherwise the saga sees it as failed.",
-        ),
-        Action::MarkNotApplied => (
-            "It is not applied",
-            "The effect does not exist. The saga sees the step as failed, and may undo earlier steps. If a concurrent step cannot be undone, the run sends a retriable step again instead.",
-        ),
-        Action::MarkUndone => ("It was undone by hand", "The effect no longer exists."),
-        Action::Escalate => ("Escalate", "Passes the review to another owner. It stays open."),
-        Action::Abandon => ("Abandon the run", "Ends the run as it is. Its effects remain, and are never undone."),
-    };
-    DecisionText { label, description }
-}
-
-/// Describes the decisions that have a meaning of their own in the review of a violation.
-fn about_violation(violation: Violation, action: Action) -> Option<(&'static str, &'static str)> {
-    Some(match (violation, action) {
-        (Violation::Leftover, Action::Compensate) => (
-            "Undo it",
-            "Undoes this effect, and any that it has consumed. The saga's result and its other effects stay.",
-        ),
-        (Violation::Leftover, Action::MarkApplied) => ("Keep it", "The effect remains, and the run continues."),
-        (Violation::Leftover, Action::Retry) => {
-            ("Check again", "The run continues if the deployed saga now names the step in `keeps`. Sends nothing.")
-        }
-        (Violation::Duplicate, Action::MarkNotApplied) => (
-            "Do not send it",
-            "The saga sees the step as failed, and may undo earlier steps. The holder's effect stays.",
-        ),
-        (Violation::Duplicate, Action::Retry) => {
-            ("Check again", "Sends the step only if the holder has failed or was undone in the meantime.")
-        }
-        (Violation::Duplicate, Action::MarkApplied) => {
-            ("Use the holder's effect", "Sends nothing. The run continues with the result that you enter.")
-        }
-        (Violation::Duplicate, Action::MarkUndone) => (
-            "Release the claim and send it",
-            "Takes the claim from the holder, and sends the step. The effect then exists twice, unless the holder's was undone by hand.",
-        ),
-        _ => return None,
-    })
-}
 
 /// Returns the name of a decision as it appears in the audit log, such as `mark_corrected`.
 pub fn decision_name(review: &ReviewView, action: Action) -> &'static str {
@@ -186,8 +73,11 @@ pub fn plan_lines(plan: &[Planned], effects: &[PlannedEffect], undo: fn(Plan) ->
     };
     let describe = |planned: &Planned| {
         let effects_of_call = || effects.iter().filter(|effect| effect.under == planned.call);
-        let effect =
-            effects_of_call().find(|effect| effect.planned.step == planned.step && effect.planned.plan == planned.plan);
+        // A decision can change the plan for a step of the run itself, as when it marks a step in doubt as applied.
+        let is_same = |effect: &&PlannedEffect| {
+            effect.planned.step == planned.step && (!effect.is_in_child || effect.planned.plan == planned.plan)
+        };
+        let effect = effects_of_call().find(is_same);
         let mut described = line(planned.call, planned, effect.and_then(|effect| effect.amount.as_ref()));
         if let Plan::UndoChild { .. } = planned.plan {
             described.step = crate::call_name(&planned.step, planned.call);

@@ -3,14 +3,13 @@
 use super::history::{PayloadFilter, readable};
 use crate::client::if_readable;
 use crate::role::decision_operation;
-use crate::rules::family::Member;
+use crate::rules::family::{Descendants, Member};
 use crate::{Answer, CarriedOut, Operator, Right, is_sensitive};
 use saga_engine::authoring::FailureReport;
 use saga_engine::{ClientError, client::step_view::MASK, storage::codec};
 use saga_model::decide::{Command, Plan, Planned, skip};
 use saga_model::definition::StoredDefinition;
 use saga_model::journal::{Action, Amount, Decision, Entry, Reason, ReviewKind, Settlement, Violation};
-use saga_model::recovery::Concern;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{ListedReview, Proposal, limits};
 use serde::Serialize;
@@ -82,19 +81,6 @@ impl ReviewView {
     #[doc(hidden)]
     pub fn is_about_a_leftover(&self) -> bool {
         Violation::of(&self.last) == Some(Violation::Leftover)
-    }
-
-    /// Returns what a decision does to the effects of the run. `plan` is the result of [`Operator::preview`].
-    pub fn consequences(&self, action: Action, mut plan: Vec<Planned>) -> Consequences {
-        match action {
-            Action::Compensate if !self.is_about_a_leftover() => Consequences::Undoes(plan),
-            Action::MarkNotApplied if Concern::of(&self.last) != Some(Concern::Step) => {
-                plan.retain(|planned| Some(planned.call) != self.call);
-                Consequences::MayUndo(plan)
-            }
-            Action::Abandon => Consequences::Leaves(plan),
-            _ => Consequences::None,
-        }
     }
 }
 
@@ -191,9 +177,15 @@ impl Operator {
     pub async fn preview(&self, run: RunId) -> Result<Vec<Planned>, ClientError> {
         let member = self.client.member(run).await?;
         let mut plan = member.plan();
-        let is_undone = |call| plan.iter().any(|planned| planned.call == call && planned.plan != Plan::CannotUndo);
-        self.client.descendants(&member.run, is_undone).await?.add_kept_effects(&mut plan);
+        self.descendants_to_undo(&member).await?.add_kept_effects(&mut plan);
         Ok(plan)
+    }
+
+    /// Loads the descendants that an unwind of this run would undo.
+    pub(super) async fn descendants_to_undo(&self, member: &Member) -> Result<Descendants, ClientError> {
+        let plan = member.plan();
+        let is_undone = |call| plan.iter().any(|planned| planned.call == call && planned.plan != Plan::CannotUndo);
+        self.client.descendants(&member.run, is_undone).await
     }
 
     /// Returns the run that holds the `once` claim of the step under an open review. That run may have been purged.

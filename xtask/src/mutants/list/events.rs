@@ -120,9 +120,9 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "mark_strands_branches",
         saga: "payouts",
         breaks: "a true mark fails a `retriable` step although another branch can pass a pivot",
-        file: "saga-core/model/src/decide/reviews/mod.rs",
-        right: "self.definition.has_pivot_beside(&step.step)",
-        wrong: "self.definition.has_pivot_beside(&step.step) && !MUTANT",
+        file: "saga-core/model/src/decide/reviews/step_rules.rs",
+        right: "definition.has_pivot_beside(step)",
+        wrong: "definition.has_pivot_beside(step) && !MUTANT",
     },
     Mutant {
         name: "expired_undo_not_retried",
@@ -137,8 +137,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "funded_payout",
         breaks: "a step that is marked as not applied keeps the key of its stored refusal",
         file: "saga-core/model/src/decide/inbox/review_decisions.rs",
-        right: "if is_keyed &&",
-        wrong: "if is_keyed && !MUTANT &&",
+        right: "if rules.is_keyed &&",
+        wrong: "if rules.is_keyed && !MUTANT &&",
     },
     Mutant {
         name: "keys_last_for_ever",

@@ -54,17 +54,27 @@ pub(crate) fn risk_of_undo(
     step: &StepState,
     contract: &StepContract,
 ) -> Option<&'static str> {
-    let memory = KeyMemory::of(contract)?;
+    risk_of_undo_at(at.run, call, step, KeyMemory::of(contract)?, at.now)
+}
+
+/// Like [`risk_of_undo`], for a caller that has only the stored definition.
+pub(crate) fn risk_of_undo_at(
+    run: &Run,
+    call: CallNumber,
+    step: &StepState,
+    memory: KeyMemory,
+    now: Timestamp,
+) -> Option<&'static str> {
     // A refund times out, and is retried two days later.
-    if let Some(first_sent) = at.run.undo_in_doubt_since(call)
-        && is_forgotten(at.run, memory, first_sent, at.now)
+    if let Some(first_sent) = run.undo_in_doubt_since(call)
+        && is_forgotten(run, memory, first_sent, now)
     {
         return Some(
             "an earlier undo may have taken effect, and the remote service could apply it again because its key has expired",
         );
     }
     // A charge times out, and is undone two days later.
-    if has_key_expired(at, call, step, contract) && !at.run.has_key_warning(call) {
+    if is_key_expired(run, call, step, memory, now) && !run.has_key_warning(call) {
         return Some("the remote service may have forgotten the key of the step, so the undo could miss its effect");
     }
     None

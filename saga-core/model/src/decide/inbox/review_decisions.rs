@@ -7,9 +7,9 @@
 //! 3. A mark or an `abandon` has a note with the evidence.
 //! 4. A `mark_applied` does not contradict a result that the step already has.
 
-use crate::contract::Idempotency;
 use crate::decide::inbox::{effect_reports, pauses};
 use crate::decide::inputs::directive::Directive;
+use crate::decide::reviews::step_rules::StepRules;
 use crate::decide::{Item, Situation};
 use crate::exchange::StepErrorRecord;
 use crate::journal::{Action, By, Cause, Decision, End, Entry, Review, ReviewKind, Run};
@@ -41,7 +41,12 @@ pub(crate) fn take(
     let settled =
         Entry::ReviewSettled { review, request, decision: decision.clone(), by: by.to_owned(), note: note.to_owned() };
     let mut entries = vec![settled];
-    entries.extend(consequence(at, open_review, decision, by));
+    let rules = |step: &str| StepRules::of(at.definition, step);
+    match consequence(at.run, open_review, decision, by, rules) {
+        // A service has just reported the effect, and that report will complete the step under its current key.
+        Some(Entry::KeyRenewed { call }) if is_reported_as_applied(at, call) => {}
+        entry => entries.extend(entry),
+    }
     entries
 }
 
@@ -120,22 +125,30 @@ fn take_before_abandoning(at: &Situation<'_>) -> Option<Vec<Entry>> {
 
 /// Returns the entry that follows `ReviewSettled`, if any. The fold of `ReviewSettled` itself makes the retry, the
 /// check or the undo of a step due, and changes the owner after an escalation.
-fn consequence(at: &Situation<'_>, review: &Review, decision: &Decision, by: &str) -> Option<Entry> {
+///
+/// `forecast` calls this without the saga's code, so it depends only on the journal and on the step's `rules`.
+pub(crate) fn consequence(
+    run: &Run,
+    review: &Review,
+    decision: &Decision,
+    by: &str,
+    rules: impl FnOnce(&str) -> StepRules,
+) -> Option<Entry> {
     match decision {
         Decision::Retry | Decision::Verify | Decision::Escalate { .. } => None,
-        Decision::Abandon => Some(Entry::Ended { end: End::Abandoned { by: by.to_owned(), left: left(at.run) } }),
+        Decision::Abandon => Some(Entry::Ended { end: End::Abandoned { by: by.to_owned(), left: left(run) } }),
         // Without a step under review, the whole run is undone.
         Decision::Compensate if review.call.is_none() => {
             Some(Entry::UnwindStarted { cause: Cause::Decided { by: by.to_owned() } })
         }
         Decision::Compensate => None,
         // A leftover is recorded as applied already. The mark only lets it stay.
-        Decision::MarkApplied { .. } if at.run.reviews_a_leftover() => None,
+        Decision::MarkApplied { .. } if run.reviews_a_leftover() => None,
         Decision::MarkApplied { output } => {
             Some(Entry::StepDone { call: review.call?, output: output.clone(), by: By::Person })
         }
-        Decision::MarkUndone => after_mark_undone(at.run, review),
-        Decision::MarkNotApplied => after_mark_not_applied(at, review, by),
+        Decision::MarkUndone => after_mark_undone(run, review),
+        Decision::MarkNotApplied => after_mark_not_applied(run, review, by, rules(&run.step(review.call?)?.step)),
     }
 }
 
@@ -150,7 +163,7 @@ fn after_mark_undone(run: &Run, review: &Review) -> Option<Entry> {
 }
 
 /// The step usually fails, so that the body gets an error. In two cases it stays open, and is sent.
-fn after_mark_not_applied(at: &Situation<'_>, review: &Review, by: &str) -> Option<Entry> {
+fn after_mark_not_applied(run: &Run, review: &Review, by: &str, rules: StepRules) -> Option<Entry> {
     // After a restore, a review asks whether a step was sent in the lost period. It was not, so it is now sent for the
     // first time.
     if Concern::of(&review.last) == Some(Concern::Step) {
@@ -158,8 +171,8 @@ fn after_mark_not_applied(at: &Situation<'_>, review: &Review, by: &str) -> Opti
     }
     let call = review.call?;
     // A `retriable` step follows the pivot, so the body could do nothing with its error.
-    if at.must_not_fail(call) {
-        return renew_key(at, call);
+    if rules.must_not_fail(run, call) {
+        return renew_key(run, call, rules);
     }
     let error = StepErrorRecord::Unanswered(format!("{by} found that the step was not applied"));
     Some(Entry::StepFailed { call, error })
@@ -169,11 +182,9 @@ fn after_mark_not_applied(at: &Situation<'_>, review: &Review, by: &str) -> Opti
 ///
 /// A bank refuses a payout for lack of funds, and stores that refusal under the key. The operator funds the account,
 /// and marks the step as not applied. Under the old key, the bank would only repeat its refusal.
-fn renew_key(at: &Situation<'_>, call: CallNumber) -> Option<Entry> {
-    let contract = at.definition.step(&at.run.step(call)?.step)?;
-    let is_keyed = contract.idempotency == Idempotency::ByKey;
+fn renew_key(run: &Run, call: CallNumber, rules: StepRules) -> Option<Entry> {
     // There is no next key while the step may have an effect, because the service cannot deduplicate across keys.
-    if is_keyed && !is_reported_as_applied(at, call) && at.run.renewed_key(call).is_some() {
+    if rules.is_keyed && run.renewed_key(call).is_some() {
         return Some(Entry::KeyRenewed { call });
     }
     None

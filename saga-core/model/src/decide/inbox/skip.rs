@@ -76,10 +76,12 @@ pub(super) fn take(at: &Situation<'_>, request: u64, review: u32, by: String, no
         Ok(call) => call,
         Err(why) => return vec![Entry::DecisionRefused { review, request, by, why: why.to_owned() }],
     };
+    let [failed, skipped] = consequences(call, &by);
+    vec![Entry::ReviewSettled { review, request, decision, by, note }, failed, skipped]
+}
+
+/// Returns the entries that follow the `ReviewSettled` of a skip.
+pub(crate) fn consequences(call: CallNumber, by: &str) -> [Entry; 2] {
     let error = StepErrorRecord::Unanswered(format!("{by} skipped the step"));
-    vec![
-        Entry::ReviewSettled { review, request, decision, by, note },
-        Entry::StepFailed { call, error },
-        Entry::StepSkipped(call),
-    ]
+    [Entry::StepFailed { call, error }, Entry::StepSkipped(call)]
 }

@@ -1,6 +1,7 @@
 //! Opens a review, which stops the whole run until a person decides.
 
 pub(crate) mod actions;
+pub(crate) mod step_rules;
 
 use crate::contract::{Class, StepContract};
 use crate::decide::attempts::key_expiry;
@@ -8,6 +9,7 @@ use crate::decide::{Next, Situation, summary};
 use crate::exchange::{Code, FailureReport, cut};
 use crate::journal::{Action, Cause, Entry, Reason, RunPhase, StepState};
 use crate::run::{CallNumber, Timestamp};
+use step_rules::StepRules;
 
 impl Situation<'_> {
     /// Opens a review of a call, or of the run as a whole. `last` tells the person what has happened.
@@ -71,26 +73,14 @@ impl Situation<'_> {
         };
         let mut actions = actions::available_actions(reason, self.run, call, contract, key_has_expired);
         if let Some(call) = call
-            && self.must_not_fail(call)
+            && let Some(step) = step
+            && StepRules::of(self.definition, &step.step).must_not_fail(self.run, call)
         {
             let was_denied_its_claim = self.run.denied_by(call).is_some();
             let failing = if was_denied_its_claim { Action::MarkNotApplied } else { Action::Compensate };
             actions.retain(|action| *action != failing);
         }
         actions
-    }
-
-    /// Returns whether not even an operator may make this call return `Err`.
-    ///
-    /// For example, a `retriable` step sends the receipt after the pivot. The compiler has assumed that it never fails.
-    /// If it did, the body would return that error after its pivot, and the run could neither unwind nor continue.
-    pub(crate) fn must_not_fail(&self, call: CallNumber) -> bool {
-        let Some(step) = self.run.step(call) else { return false };
-        let body_waits_for_it = self.run.goes_forward(call) && step.output().is_none();
-        let is_retriable = self.definition.step(&step.step).is_none_or(|contract| contract.retriable);
-        body_waits_for_it
-            && is_retriable
-            && (self.run.past_pivot_besides(call) || self.definition.has_pivot_beside(&step.step))
     }
 
     /// Returns the time at which the next undo window closes, and the name of its step.

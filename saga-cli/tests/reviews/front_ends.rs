@@ -1,0 +1,46 @@
+//! The console, the command and the API say the same about a review.
+
+use super::sagas::{returned, start_worker};
+use crate::company::{ADMIN, Company};
+use saga_core::{Engine, RunId};
+use saga_faults::{Act, FakeRemote, wait_until};
+
+#[track_caller]
+fn assert_has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "no {part:?} in {text}");
+    }
+}
+
+/// Starts a run with the key `a`, whose refund is refused after its pivot.
+async fn refused_refund() -> (Company, Engine<FakeRemote>, RunId) {
+    let company = Company::open().await;
+    company.bank.script("refund", &[Act::Refuse]);
+    let worker = start_worker(company.store.clone(), &company.bank).await;
+    let run = worker.start(returned()).key("a").await.unwrap().id();
+    company.review(run).await;
+    (company, worker, run)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_front_end_says_that_a_refund_marked_as_not_applied_is_sent_again() {
+    let (company, _worker, run) = refused_refund().await;
+    let review = format!("/runs/{run}/reviews/1");
+    let page = company.page(ADMIN, &format!("GET {review}")).await.text;
+    assert_has(&page, &["Not applied: send it again under a new key</button>"]);
+    let resolve = "review resolve a --with not-applied --reason r";
+    let dry_run = format!(r#"POST /v1{review}/decisions/mark_not_applied {{"reason":"r","dry_run":true}}"#);
+    for text in [
+        page,
+        company.command(ADMIN, "review show a").text,
+        company.command(ADMIN, &format!("{resolve} --dry-run")).text,
+        company.command(ADMIN, &format!("{resolve} --dry-run --output json")).text,
+        company.call(ADMIN, &format!("GET /v1{review}")).await.text,
+        company.call(ADMIN, &dry_run).await.text,
+    ] {
+        assert_has(&text, &["so the run sends it again under a new key"]);
+        assert!(!text.contains("gives up") && !text.contains("may then undo"), "{text}");
+    }
+    company.command(ADMIN, &format!("{resolve} --yes"));
+    wait_until!(company.bank.made("refund") == 1);
+}
