@@ -44,3 +44,10 @@ async fn each_front_end_says_that_a_refund_marked_as_not_applied_is_sent_again()
     company.command(ADMIN, &format!("{resolve} --yes"));
     wait_until!(company.bank.made("refund") == 1);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refused_step_under_review_is_shown_as_not_applied() {
+    let (company, _worker, run) = refused_refund().await;
+    let page = company.page(ADMIN, &format!("GET /runs/{run}/reviews/1")).await.text;
+    assert_has(&page, &["<dt>Effect</dt><dd>not applied, refused</dd>"]);
+}

@@ -1,7 +1,8 @@
 //! A displayable view of a run's steps, in which values declared `redact` are masked.
 
+use saga_model::contract::Class;
 use saga_model::definition::{Promise, StoredDefinition};
-use saga_model::exchange::FailureReport;
+use saga_model::exchange::{Code, FailureReport};
 use saga_model::journal::{By, Run, StepState, StepStatus};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
@@ -92,6 +93,21 @@ fn state(run: &Run, call: CallNumber, step: &StepState) -> &'static str {
         StepStatus::Open if step.doubt.is_some() => "unknown",
         StepStatus::Open if step.child.is_some() => "running as a child",
         StepStatus::Open if step.forward.started == 0 => "not sent",
-        StepStatus::Open => "attempting",
+        StepStatus::Open => state_in_review(run, call, step).unwrap_or("attempting"),
     }
+}
+
+/// Returns the state of a step whose attempts have all failed, if it now waits for a person instead of a retry.
+fn state_in_review(run: &Run, call: CallNumber, step: &StepState) -> Option<&'static str> {
+    if run.open_review()?.call != Some(call) {
+        return None;
+    }
+    let (failure, _) = step.forward.last.as_deref()?;
+    // A transactional step is never in doubt, but one that has ended its own transaction may have left writes.
+    let may_have_left_a_part = run.is_partly_done(call) || Code::of(failure) == Some(Code::TransactionEnded);
+    Some(match failure.class {
+        _ if may_have_left_a_part => "unknown",
+        Class::Refused => "not applied, refused",
+        Class::Transient | Class::Unknown => "not applied, failed",
+    })
 }
