@@ -388,7 +388,7 @@ pub(crate) enum ReviewCommand {
         /// The decision to make
         #[arg(long = "with", value_enum)]
         decision: Resolution,
-        /// With `applied`: the step's result as JSON or @FILE. A result of one value, such as an ID, needs no quotes
+        /// With `mark-applied`: the step's result as JSON or @FILE. A result of one value, such as an ID, needs no quotes
         #[arg(long, value_name = "JSON")]
         result: Option<String>,
         #[command(flatten)]
@@ -413,7 +413,7 @@ pub(crate) enum ReviewCommand {
     },
 }
 
-/// The decisions that resolve a review.
+/// The decisions that resolve a review. The aliases of a mark are its name in earlier releases, and in JSON.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Resolution {
     /// Retry the step or its undo under the same key
@@ -423,15 +423,19 @@ pub(crate) enum Resolution {
     /// Undo the effect if it exists
     Compensate,
     /// The effect exists: give the step's result in `--result` and the evidence in `--reason`
-    Applied,
+    #[value(aliases = ["applied", "mark_applied"])]
+    MarkApplied,
     /// The effect does not exist: give the evidence in `--reason`
-    NotApplied,
+    #[value(aliases = ["not-applied", "mark_not_applied"])]
+    MarkNotApplied,
     /// Continue without a `retriable` step that was refused: say why in `--reason`
     Skip,
     /// The effect was undone manually: give the evidence in `--reason`
-    Undone,
+    #[value(aliases = ["undone", "mark_undone"])]
+    MarkUndone,
     /// The discrepancy was corrected: give the evidence in `--reason`
-    Corrected,
+    #[value(aliases = ["corrected", "mark_corrected"])]
+    MarkCorrected,
     /// End the run and leave its effects in place
     Abandon,
 }

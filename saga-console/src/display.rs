@@ -89,13 +89,13 @@ pub(crate) fn problem(review: Reason, code: Option<&str>) -> &'static str {
     code.and_then(saga_operator::text::concern).map_or(reason(review), |text| text.problem)
 }
 
-/// Returns the label of a review reason.
+/// Returns the name of a review reason, with spaces for its underscores.
 pub(crate) fn reason(reason: Reason) -> &'static str {
     match reason {
         Reason::UnknownOutcome => "unknown outcome",
         Reason::UndoFailed => "undo failed",
         Reason::UndoRefused => "undo refused",
-        Reason::ForwardExhausted => "cannot continue",
+        Reason::ForwardExhausted => "forward exhausted",
         Reason::CrashLoop => "crash loop",
         Reason::JournalBroken => "journal broken",
         Reason::DefinitionMissing => "definition missing",

@@ -16,7 +16,7 @@ use saga_core::operator::{Expected, Offer, Operator, OperatorAction, Proposed, R
 use saga_core::store::audit::Recorded;
 use saga_core::store::{Page, ReviewFilter, ReviewQuery};
 use saga_core::{Amount, Payload, Timestamp};
-use saga_operator::text::{self, age, decision_name, review_name, status_first};
+use saga_operator::text::{self, age, review_name, status_first};
 use saga_operator::{RunNames, SKIP};
 use serde::Serialize;
 
@@ -90,7 +90,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 }
                 print_table(table)?;
             } else {
-                let names = ["RUN", "#", "KEY", "STEP", "REASON", "AGE", "OWNER", "ASSIGNED TO", "MESSAGE"];
+                let names = ["RUN", "#", "KEY", "STEP", "REASON", "CODE", "AGE", "OWNER", "ASSIGNED TO", "MESSAGE"];
                 let runs = operator.run_names(rows.iter().map(|row| row.key.as_str()).collect()).await?;
                 let proposed = proposal_names(&operator, &rows).await?;
                 screen.list(&rows, &names, "no reviews match", |row| table_cells(row, &runs, &proposed, now))?;
@@ -138,7 +138,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
         }
         ReviewCommand::Resolve { selector, decision, result, reason } => {
             let result = result.as_deref().map(crate::files::inline_or_file).transpose()?;
-            let corrects = *decision == Resolution::Corrected;
+            let corrects = *decision == Resolution::MarkCorrected;
             let skips = *decision == Resolution::Skip;
             let decision = decision_of(*decision, result.as_deref())?;
             let is_discrepancy = |view: &ReviewView| view.reason == Reason::Discrepancy;
@@ -152,12 +152,12 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             }
             if corrects && !is_discrepancy(&view) {
                 return Err(Exit::Refused(
-                    "`corrected` applies only to a discrepancy: see `saga review show`".to_owned(),
+                    "`mark-corrected` applies only to a discrepancy: see `saga review show`".to_owned(),
                 ));
             }
             let decision = match result {
                 Some(result) => {
-                    decision_of(Resolution::Applied, Some(&result_as_json(&operator, &view, &result).await?))?
+                    decision_of(Resolution::MarkApplied, Some(&result_as_json(&operator, &view, &result).await?))?
                 }
                 None => decision,
             };
@@ -275,8 +275,7 @@ impl Choices {
         let previews = operator.preview_decisions(view).await?;
         let mut decisions = Vec::new();
         for offer in &view.offers {
-            // Print the name as `saga review resolve --with` accepts it.
-            let name = decision_name(view, offer.action).trim_start_matches("mark_").replace('_', "-");
+            let name = text::decision_name(view, offer.action);
             let description = text::decision(view, offer.action, &previews.of(offer.action)).description;
             decisions.push(Choice { name, description, offer: offer.clone() });
             if offers_skip && offer.action == Action::MarkNotApplied {
@@ -307,7 +306,7 @@ impl ReviewPage<'_> {
                 crate::form::flags(form)
             ));
         } else if let Some(result) = &self.result {
-            text.push_str(&format!("    with `applied`, `--result` must be {}\n", result.words));
+            text.push_str(&format!("    with `mark-applied`, `--result` must be {}\n", result.words));
         }
         for note in &self.notes {
             text.push_str(&format!("    {}\n", note_text(note)));
@@ -331,20 +330,22 @@ async fn result_as_json(operator: &Operator, view: &ReviewView, result: &str) ->
 }
 
 fn decision_of(resolution: Resolution, result: Option<&str>) -> Result<Decision, Exit> {
-    if result.is_some() && resolution != Resolution::Applied {
-        return Err(Exit::Usage("`--result` is the step's result, so it works only with `--with applied`".to_owned()));
+    if result.is_some() && resolution != Resolution::MarkApplied {
+        return Err(Exit::Usage(
+            "`--result` is the step's result, so it works only with `--with mark-applied`".to_owned(),
+        ));
     }
     Ok(match resolution {
         Resolution::Retry => Decision::Retry,
         Resolution::Verify => Decision::Verify,
         Resolution::Compensate => Decision::Compensate,
         // Without `--result`, assume that the step returns `()`, which serializes as `null`.
-        Resolution::Applied => {
+        Resolution::MarkApplied => {
             Decision::MarkApplied { output: Payload::from_bytes(result.unwrap_or("null").trim().as_bytes()) }
         }
         // A skip includes this mark, so it looks for a review that offers the mark.
-        Resolution::NotApplied | Resolution::Skip => Decision::MarkNotApplied,
-        Resolution::Undone | Resolution::Corrected => Decision::MarkUndone,
+        Resolution::MarkNotApplied | Resolution::Skip => Decision::MarkNotApplied,
+        Resolution::MarkUndone | Resolution::MarkCorrected => Decision::MarkUndone,
         Resolution::Abandon => Decision::Abandon,
     })
 }
@@ -360,6 +361,7 @@ fn table_cells(row: &ReviewView, runs: &RunNames, proposals: &ProposalNames, now
         key(&row.tenant, &runs.of(&row.tenant, &row.key)),
         row.step.clone().unwrap_or_else(|| "-".to_owned()),
         row.reason.name().to_owned(),
+        one_line(row.last.code.as_deref().unwrap_or("-"), 40),
         age(now, row.opened),
         if row.level > 0 { format!("{} (escalated {}x)", row.owner, row.level) } else { row.owner.clone() },
         row.assignee.clone().unwrap_or_else(|| "-".to_owned()),
@@ -412,7 +414,7 @@ pub(super) fn describe_review(view: &ReviewView, choices: &Choices, now: Timesta
             Action::Escalate => " Use `saga review escalate`.",
             _ => "",
         };
-        text.push_str(&format!("    {name:<14}{description}{command}{approval_note}{refused}\n"));
+        text.push_str(&format!("    {name:<18}{description}{command}{approval_note}{refused}\n"));
     }
     text
 }

@@ -211,7 +211,7 @@ async fn a_discrepancy_blocks_archiving_and_is_corrected_independently() {
     saga.expect_output(
         0,
         "review show ended",
-        &["differs     not in the statement", "corrected     The discrepancy is"],
+        &["differs     not in the statement", "mark-corrected    The discrepancy is"],
     );
     let archived = saga.json_line(&format!("store archive --ended-for 0s --to {} --reason x --yes", shop.path("old")));
     assert_eq!(

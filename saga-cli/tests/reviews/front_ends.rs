@@ -28,7 +28,7 @@ async fn each_front_end_says_that_a_refund_marked_as_not_applied_is_sent_again()
     let review = format!("/runs/{run}/reviews/1");
     let page = company.page(ADMIN, &format!("GET {review}")).await.text;
     assert_has(&page, &["Not applied: send it again under a new key</button>"]);
-    let resolve = "review resolve a --with not-applied --reason r";
+    let resolve = "review resolve a --with mark-not-applied --reason r";
     let dry_run = format!(r#"POST /v1{review}/decisions/mark_not_applied {{"reason":"r","dry_run":true}}"#);
     for text in [
         page,
@@ -50,4 +50,16 @@ async fn a_refused_step_under_review_is_shown_as_not_applied() {
     let (company, _worker, run) = refused_refund().await;
     let page = company.page(ADMIN, &format!("GET /runs/{run}/reviews/1")).await.text;
     assert_has(&page, &["<dt>Effect</dt><dd>not applied, refused</dd>"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_decision_and_a_reason_have_one_name_and_their_released_spellings() {
+    let (company, _worker, run) = refused_refund().await;
+    let page = company.page(ADMIN, &format!("GET /runs/{run}/reviews/1")).await.text;
+    assert_has(&page, &["<code>mark-not-applied</code>", "refund: forward exhausted"]);
+    assert_has(&company.command(ADMIN, "review show a").text, &["    mark-not-applied  ", "forward_exhausted"]);
+    for name in ["mark-not-applied", "mark_not_applied", "not-applied"] {
+        let planned = company.command(ADMIN, &format!("review resolve a --with {name} --reason r --dry-run"));
+        assert_eq!(planned.status, 0, "{planned:?}");
+    }
 }

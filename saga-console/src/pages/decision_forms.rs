@@ -140,7 +140,7 @@ fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
     let value = |field: &str| if was_submitted { forms.submitted.get(field) } else { None };
     html! {
         details.offer name="offer" id=(offer.action.name()) open[was_submitted] {
-            summary { b { (label) } small { (display::message(&description)) (approval_hint) } }
+            summary { b { (label) } " " code { (text::decision_name(forms.review, offer.action)) } small { (display::message(&description)) (approval_hint) } }
             form method="post" action=(forms.url("decide")) {
                 (components::form_key())
                 (components::plan_field(forms.plans.token(offer.action)))
@@ -181,7 +181,7 @@ fn skip_form(forms: &ReviewForms<'_>, mark: &Offer) -> Markup {
     let was_submitted = forms.submitted.get("action") == Some(SKIP);
     html! {
         details.offer name="offer" id=(SKIP) open[was_submitted] {
-            summary { b { (label) } small { (display::message(&description)) @if mark.two_people { " A second person must approve." } } }
+            summary { b { (label) } " " code { (SKIP) } small { (display::message(&description)) @if mark.two_people { " A second person must approve." } } }
             form method="post" action=(forms.url("decide")) {
                 (components::form_key())
                 (components::plan_field(token))

@@ -26,6 +26,11 @@ struct Wording {
 
 const NOTHING: Wording = Wording { short: "", long: "" };
 
+/// Returns the name of a decision as people read and type it, such as `mark-not-applied`. JSON has underscores instead.
+pub fn decision_name(review: &ReviewView, action: Action) -> String {
+    crate::views::decision_name(review.review, action).replace('_', "-")
+}
+
 /// Describes a decision about this review.
 pub fn decision(review: &ReviewView, action: Action, preview: &DecisionPreview) -> DecisionText {
     let (label, description) = match action {

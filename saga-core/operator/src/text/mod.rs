@@ -16,7 +16,7 @@ mod wording;
 pub use crate::actions::NOTE_WARNING;
 pub use batches::{RESTART, batch_caveat, batch_total, counted, outcome_details, run_count};
 pub use csv::csv_row;
-pub use decisions::{DecisionText, decision, skip};
+pub use decisions::{DecisionText, decision, decision_name, skip};
 pub use errors::status_first;
 pub use files::{decode_file, decode_utf16};
 pub use humantime::parse_duration;
@@ -29,8 +29,8 @@ pub use saga_model::escape::{escape_controls, escape_json};
 pub use schedules::{DELETE_SCHEDULE, missed, overlap};
 pub use time::{age, duration, period_end, period_start, period_until};
 pub use wording::{
-    NOT_STOPPED_YET, PlanLine, TAKE_OVER, audit_action, cancel_caveat, decision_name, message_state, plan_lines,
-    review_name, stall_or_error, stall_reason, step_contract, undo, undo_for_rewind,
+    NOT_STOPPED_YET, PlanLine, TAKE_OVER, audit_action, cancel_caveat, message_state, plan_lines, review_name,
+    stall_or_error, stall_reason, step_contract, undo, undo_for_rewind,
 };
 
 use saga_store::audit::AuditEntry;

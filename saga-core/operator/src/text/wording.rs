@@ -1,19 +1,14 @@
 //! Descriptions of undo plans, step contracts and the states of runs.
 
-use crate::{PlannedEffect, ReviewView};
+use crate::PlannedEffect;
 use saga_engine::Status;
 use saga_model::contract::{Idempotency, Reversibility};
 use saga_model::decide::{Plan, Planned, State};
 use saga_model::definition::Promise;
-use saga_model::journal::{Action, Amount, QUARANTINE_REVIEW, ReviewKind};
+use saga_model::journal::{Amount, QUARANTINE_REVIEW, ReviewKind};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::UndeliveredRow;
 use saga_store::audit::AuditRecord;
-
-/// Returns the name of a decision as it appears in the audit log, such as `mark_corrected`.
-pub fn decision_name(review: &ReviewView, action: Action) -> &'static str {
-    crate::views::decision_name(review.review, action)
-}
 
 /// Describes what an undo does to an effect, as a phrase that follows the name of its step.
 pub fn undo(plan: Plan) -> String {
