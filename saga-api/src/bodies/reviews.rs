@@ -139,12 +139,32 @@ impl Review {
 pub(crate) struct ReviewDetails {
     #[serde(flatten)]
     pub(crate) review: Review,
+    /// The question to answer. `null` if the review is settled, or if its `message` is the question.
+    pub(crate) guidance: Option<Guidance>,
     /// The latest decision that a worker could not carry out, and why.
     pub(crate) failed_decision: Option<String>,
     /// Set while a request may still be in progress, so that it is too early to look for its effect.
     pub(crate) warning: Option<String>,
     /// The run that holds the step's `once` claim. If set, `mark_undone` releases that claim and sends the step.
     pub(crate) claim_holder: Option<Id>,
+}
+
+/// The short runbook of a review.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Guidance {
+    question: &'static str,
+    /// The facts to find before deciding.
+    look_up: &'static str,
+    /// The decisions that are safe, and when.
+    decide: &'static str,
+    /// The title of the book's page with the details.
+    runbook: &'static str,
+}
+
+impl From<text::Guidance> for Guidance {
+    fn from(text::Guidance { question, look_up, decide, runbook, .. }: text::Guidance) -> Guidance {
+        Guidance { question, look_up, decide, runbook }
+    }
 }
 
 /// A page of reviews, oldest first.

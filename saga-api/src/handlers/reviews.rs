@@ -60,6 +60,7 @@ pub(super) async fn show(call: Call, _: NoParameters) -> Result<ReviewDetails, P
     review.describe_offers(view, &call.operator.preview_decisions(view).await?);
     Ok(ReviewDetails {
         review,
+        guidance: text::guidance(view).map(Into::into),
         failed_decision: failed.map(|entry| entry.words),
         warning: call.operator.review_warning(view).await?,
         claim_holder: call.operator.claim_holder(view).await?.map(Into::into),

@@ -16,7 +16,7 @@ use saga_core::operator::{Expected, Offer, Operator, OperatorAction, Proposed, R
 use saga_core::store::audit::Recorded;
 use saga_core::store::{Page, ReviewFilter, ReviewQuery};
 use saga_core::{Amount, Payload, Timestamp};
-use saga_operator::text::{self, age, review_name, status_first};
+use saga_operator::text::{self, Guidance, age, review_name, status_first};
 use saga_operator::{RunNames, SKIP};
 use serde::Serialize;
 
@@ -248,13 +248,15 @@ struct ReviewPage<'a> {
     notes: Vec<Recorded>,
 }
 
-/// What a [`ReviewView`] cannot say about its offers and its proposal.
+/// What a [`ReviewView`] cannot say about its question, its offers and its proposal.
 #[derive(Serialize)]
 pub(super) struct Choices {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     offers_skip: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     proposal_name: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    guidance: Option<Guidance>,
     /// The offered decisions, including a skip.
     decisions: Vec<Choice>,
 }
@@ -283,7 +285,8 @@ impl Choices {
                 decisions.push(Choice { name: SKIP.to_owned(), description, offer: offer.clone() });
             }
         }
-        Ok(Choices { offers_skip, proposal_name: operator.proposal_name(view).await?, decisions })
+        let proposal_name = operator.proposal_name(view).await?;
+        Ok(Choices { offers_skip, proposal_name, guidance: text::guidance(view), decisions })
     }
 }
 
@@ -405,6 +408,12 @@ pub(super) fn describe_review(view: &ReviewView, choices: &Choices, now: Timesta
         let name = choices.proposal_name.unwrap_or_default();
         fact("proposed", Some(format!("{name} by {by} at {at}: {why}")));
         fact("with value", output.clone());
+    }
+    if let Some(Guidance { question, look_up, decide, runbook, .. }) = choices.guidance {
+        fact("question", Some(question.to_owned()));
+        fact("look up", Some(look_up.to_owned()));
+        fact("then", Some(decide.to_owned()));
+        fact("runbook", Some(format!("\"{runbook}\" in the book")));
     }
     for Choice { name, description, offer } in &choices.decisions {
         let approval_note = if offer.two_people { " (needs two people)" } else { "" };

@@ -1,6 +1,6 @@
 //! The console, the command and the API say the same about a review.
 
-use super::sagas::{returned, start_worker};
+use super::sagas::{billed, returned, start_worker};
 use crate::company::{ADMIN, Company};
 use saga_core::{Engine, RunId};
 use saga_faults::{Act, FakeRemote, wait_until};
@@ -62,4 +62,44 @@ async fn a_decision_and_a_reason_have_one_name_and_their_released_spellings() {
         let planned = company.command(ADMIN, &format!("review resolve a --with {name} --reason r --dry-run"));
         assert_eq!(planned.status, 0, "{planned:?}");
     }
+}
+
+/// Returns the review of the run with the key `a`, as each front end shows it to an administrator.
+async fn shown(company: &Company, run: RunId) -> [String; 4] {
+    [
+        company.page(ADMIN, &format!("GET /runs/{run}/reviews/1")).await.text,
+        company.command(ADMIN, "review show a --payloads").text,
+        company.command(ADMIN, "review show a --payloads --output json").text,
+        company.call(ADMIN, &format!("GET /v1/runs/{run}/reviews/1")).await.text,
+    ]
+}
+
+/// Starts a run with the key `a` during a recovery, which stops it before its `once` step.
+async fn bill_after_a_restore() -> (Company, Engine<FakeRemote>, RunId) {
+    let company = Company::open().await;
+    let since = company.client.now().await.unwrap();
+    assert!(company.operator(ADMIN).start_recovery(since, "restored").await.unwrap().is_accepted());
+    let worker = start_worker(company.store.clone(), &company.bank).await;
+    let run = worker.start(billed(4_711_004, "DE02-secret".to_owned())).key("a").await.unwrap().id();
+    company.review(run).await;
+    (company, worker, run)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_review_asks_the_question_of_its_code_or_else_of_its_reason() {
+    let (company, _worker, run) = refused_refund().await;
+    for text in shown(&company, run).await {
+        assert_has(&text, &["Can this step succeed if it is sent again?"]);
+    }
+    let (company, _worker, run) = bill_after_a_restore().await;
+    for text in shown(&company, run).await {
+        assert_has(&text, &["Does the service already have an effect for this run's ", "Restored runs"]);
+    }
+    assert_has(&company.command(ADMIN, "review list").text, &["CODE", "restored_once"]);
+}
+
+#[test]
+fn the_book_has_the_pages_that_reviews_name() {
+    let contents = include_str!("../../../book/src/SUMMARY.md");
+    assert_has(contents, &["[Reviews]", "[Restored runs]", "[Quarantined runs]", "[Discrepancies]"]);
 }

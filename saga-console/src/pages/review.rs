@@ -17,7 +17,7 @@ use saga_core::operator::{CarriedOut, HistoryEntry, ReviewView, RunDetails, RunP
 use saga_core::store::audit::Recorded;
 use saga_core::{FailureReport, RunId, Timestamp};
 use saga_operator::SKIP;
-use saga_operator::text::{duration, status_first};
+use saga_operator::text::{Guidance, duration, guidance, status_first};
 
 pub(crate) async fn show(context: RequestContext, ReviewPath(run, review): ReviewPath) -> PageResult {
     page(&context, run, review, None).await
@@ -93,6 +93,7 @@ pub(crate) async fn page(
         div #decision-status data-live { @if let Some(carried_out) = &carried_out { (decision_status(context, view, carried_out, was_skipped)) } }
         div #outcome data-live { (outcome(step, carried_out.as_ref())) }
         div #notices data-live {
+            @if let Some(guidance) = guidance(view) { (question(&guidance)) }
             @if let Some(warning) = &warning { p.notice.warn { (display::message(warning)) } }
             @if let Some(holder) = holder { p.notice { "Before you decide, check " a href=(context.run_url(holder)) { "the run that holds the claim" } "." } }
             (warnings(context, run_page, view, failed, now))
@@ -106,6 +107,18 @@ pub(crate) async fn page(
         }
     };
     Ok(components::form_page(context, &title, &content, form_error))
+}
+
+/// Renders the review's question with its runbook. The book has no fixed address, so its page is only named.
+fn question(guidance: &Guidance) -> Markup {
+    html! {
+        section #question .notice aria-label="The question" {
+            h2 { (display::message(guidance.question)) }
+            div { b { "Look up " } (display::message(guidance.look_up)) "." }
+            div { b { "Then " } (display::message(guidance.decide)) "." }
+            div.hint { "The typed-sagas book has the details in " cite { (guidance.runbook) } "." }
+        }
+    }
 }
 
 /// Renders what the user must know before deciding: the run is being cancelled, an earlier decision failed, or someone

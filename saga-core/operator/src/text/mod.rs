@@ -5,6 +5,7 @@ mod csv;
 mod decisions;
 mod errors;
 mod files;
+mod guidance;
 mod key_policy;
 mod recovery;
 #[cfg(feature = "schedules")]
@@ -19,6 +20,7 @@ pub use csv::csv_row;
 pub use decisions::{DecisionText, decision, decision_name, skip};
 pub use errors::status_first;
 pub use files::{decode_file, decode_utf16};
+pub use guidance::{Guidance, guidance};
 pub use humantime::parse_duration;
 pub use key_policy::key_policy;
 pub use recovery::{

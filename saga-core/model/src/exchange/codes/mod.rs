@@ -14,9 +14,11 @@ pub use table::Code;
 use super::{Basis, Failure, FailureReport};
 use crate::contract::Class;
 
-/// What an operator should know about a review with a certain code.
+/// What an operator should know about a review with a certain code or reason.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Advice {
+    /// The one question that the person has to answer.
+    pub question: &'static str,
     /// The facts to find before deciding.
     pub look_up: &'static str,
     /// The decisions that are safe, and when.
