@@ -4,6 +4,7 @@ pub(crate) mod actions;
 pub(crate) mod breakers;
 pub(crate) mod causes;
 pub(crate) mod queries;
+pub(crate) mod review_facts;
 pub(crate) mod reviews;
 pub(crate) mod runs;
 pub(crate) mod scalars;

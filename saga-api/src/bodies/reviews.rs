@@ -1,5 +1,6 @@
 //! Responses about reviews.
 
+use super::review_facts::ReviewFacts;
 use super::runs::{Money, Payload};
 use super::scalars::{Cursor, Id, ReviewReason, Time};
 use saga_core::journal::{Action, Amount};
@@ -134,13 +135,14 @@ impl Review {
     }
 }
 
-/// A review, with the result of earlier decisions.
+/// A review, with its facts and the result of earlier decisions.
 #[derive(Serialize, JsonSchema)]
 pub(crate) struct ReviewDetails {
     #[serde(flatten)]
     pub(crate) review: Review,
     /// The question to answer. `null` if the review is settled, or if its `message` is the question.
     pub(crate) guidance: Option<Guidance>,
+    pub(crate) facts: ReviewFacts,
     /// The latest decision that a worker could not carry out, and why.
     pub(crate) failed_decision: Option<String>,
     /// Set while a request may still be in progress, so that it is too early to look for its effect.

@@ -48,11 +48,12 @@ pub(super) async fn list(call: Call, parameters: ReviewParameters) -> Result<Rev
 }
 
 pub(super) async fn show(call: Call, _: NoParameters) -> Result<ReviewDetails, Problem> {
-    let page = call.operator.run(call.run()?, false).await?;
+    let details = call.operator.run_details(call.run()?, true).await?;
+    let page = &details.page;
     let number = call.number("review")?;
     let view = page.questions.iter().find(|view| view.review == number).ok_or_else(no_such_review)?;
     let amount = call.operator.amounts_in_review(std::slice::from_ref(view)).await?.into_values().next();
-    let failed = call.operator.describe_failed_decision(&page, number).await?;
+    let failed = call.operator.describe_failed_decision(page, number).await?;
     let mut review = Review::of(view.clone(), amount.as_ref(), call.operator.proposal_name(view).await?);
     if call.operator.offers_skip(view).await? {
         review.offer_skip();
@@ -61,6 +62,7 @@ pub(super) async fn show(call: Call, _: NoParameters) -> Result<ReviewDetails, P
     Ok(ReviewDetails {
         review,
         guidance: text::guidance(view).map(Into::into),
+        facts: call.operator.review_facts(&details, view).await?.into(),
         failed_decision: failed.map(|entry| entry.words),
         warning: call.operator.review_warning(view).await?,
         claim_holder: call.operator.claim_holder(view).await?.map(Into::into),

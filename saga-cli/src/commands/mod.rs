@@ -17,6 +17,7 @@ mod outbox;
 mod reconcile;
 mod request;
 mod review;
+mod review_facts;
 mod run;
 mod run_control;
 mod run_input;

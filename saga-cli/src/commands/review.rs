@@ -5,19 +5,19 @@ use super::decision::{
     cancelled, consequences, decide, print_outcome, skip as skip_step, status_of, warn_of_early_mark,
 };
 use super::request::{Confirm, Request};
-use super::{Intent, print_next_page_hint};
+use super::{Intent, print_next_page_hint, review_facts};
 use crate::arguments::{Arguments, Resolution, ReviewCommand};
 use crate::connection::{find_review, find_review_offering, find_review_where, operator, reader};
 use crate::escape::{key, one_line, quoted};
 use crate::exit::Exit;
 use crate::screen::{Format, Screen, print_table};
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{Expected, Offer, Operator, OperatorAction, Proposed, ReviewView};
+use saga_core::operator::{Expected, Offer, Operator, OperatorAction, Proposed, ReviewView, RunDetails};
 use saga_core::store::audit::Recorded;
 use saga_core::store::{Page, ReviewFilter, ReviewQuery};
 use saga_core::{Amount, Payload, Timestamp};
 use saga_operator::text::{self, Guidance, age, review_name, status_first};
-use saga_operator::{RunNames, SKIP};
+use saga_operator::{ReviewFacts, RunNames, SKIP};
 use serde::Serialize;
 
 /// The columns that earlier releases printed as CSV, in their order.
@@ -104,14 +104,15 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let form = if is_offered { operator.answer_form(view.run, view.review).await? } else { None };
             let result = if is_offered { operator.expected_output(view.run, view.review).await? } else { None };
             let notes = operator.notes(&view).await?;
-            let status = status_of(&operator, view.run).await?;
-            let cancelled = if view.offers.is_empty() { None } else { cancelled(&status) };
+            let details = operator.run_details(view.run, false).await?;
+            let facts = operator.review_facts(&details, &view).await?;
+            let cancelled = if view.offers.is_empty() { None } else { cancelled(&details.page.status) };
             let amount = operator.amounts_in_review(std::slice::from_ref(&view)).await?.into_values().next();
             let warning = operator.review_warning(&view).await?;
             let choices = Choices::of(&operator, &view).await?;
-            let page = ReviewPage { view: &view, amount, cancelled, warning, choices, result, form, notes };
+            let page = ReviewPage { view: &view, amount, facts, cancelled, warning, choices, result, form, notes };
             let name = key(&view.tenant, &operator.run_name(view.run).await?);
-            screen.one(&page, || page.text(&name, *payloads, now))
+            screen.one(&page, || page.text(&details, &name, *payloads, now))
         }
         ReviewCommand::Assign { selector, to } => {
             let ReviewView { run, review, .. } = find_review(&operator, selector).await?;
@@ -230,6 +231,7 @@ struct ReviewPage<'a> {
     /// The value of the effect under review.
     #[serde(skip_serializing_if = "Option::is_none")]
     amount: Option<Amount>,
+    facts: ReviewFacts,
     /// A warning, if the run is being cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     cancelled: Option<&'static str>,
@@ -291,18 +293,17 @@ impl Choices {
 }
 
 impl ReviewPage<'_> {
-    fn text(&self, name: &str, payloads: bool, now: Timestamp) -> String {
+    fn text(&self, details: &RunDetails, name: &str, payloads: bool, now: Timestamp) -> String {
         let mut text = describe_review(self.view, &self.choices, now);
         text.push_str(&format!("    {:<12}{name}\n", "run"));
-        if let Some(amount) = &self.amount {
-            text.push_str(&format!("    {:<12}{}\n", "amount", quoted(&amount.to_string())));
-        }
+        text.push_str(&review_facts::describe(details, &self.facts, payloads));
         if !payloads && self.view.proposed.as_ref().is_some_and(|proposed| proposed.output.is_some()) {
             text.push_str("    [not shown]: add `--payloads` to see the proposed value\n");
         }
         for warning in self.cancelled.into_iter().chain(self.warning.as_deref()) {
             text.push_str(&format!("    {warning}\n"));
         }
+        text.push_str(&describe_choices(self.view, &self.choices));
         if let Some(form) = &self.form {
             text.push_str(&format!(
                 "\n`saga run answer` prompts in a terminal, or takes these flags:\n{}",
@@ -409,11 +410,15 @@ pub(super) fn describe_review(view: &ReviewView, choices: &Choices, now: Timesta
         fact("proposed", Some(format!("{name} by {by} at {at}: {why}")));
         fact("with value", output.clone());
     }
+    text
+}
+
+/// Describes the review's question, and the decisions that answer it.
+pub(super) fn describe_choices(view: &ReviewView, choices: &Choices) -> String {
+    let mut text = String::new();
     if let Some(Guidance { question, look_up, decide, runbook, .. }) = choices.guidance {
-        fact("question", Some(question.to_owned()));
-        fact("look up", Some(look_up.to_owned()));
-        fact("then", Some(decide.to_owned()));
-        fact("runbook", Some(format!("\"{runbook}\" in the book")));
+        text.push_str(&format!("\n    {question}\n    Look up {look_up}.\n    Then {decide}.\n"));
+        text.push_str(&format!("    The book has the details in \"{runbook}\".\n\n"));
     }
     for Choice { name, description, offer } in &choices.decisions {
         let approval_note = if offer.two_people { " (needs two people)" } else { "" };

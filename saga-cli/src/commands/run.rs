@@ -248,6 +248,7 @@ async fn describe_run(
     for view in &page.questions {
         let choices = super::review::Choices::of(operator, view).await?;
         text.push_str(&format!("\n{}", super::review::describe_review(view, &choices, now)));
+        text.push_str(&super::review::describe_choices(view, &choices));
     }
     for recorded in &page.deeds {
         text.push_str(&format!("\n{}", describe_record(recorded)));

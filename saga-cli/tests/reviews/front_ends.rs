@@ -1,6 +1,6 @@
 //! The console, the command and the API say the same about a review.
 
-use super::sagas::{billed, returned, start_worker};
+use super::sagas::{Screening, billed, returned, screened, start_worker};
 use crate::company::{ADMIN, Company};
 use saga_core::{Engine, RunId};
 use saga_faults::{Act, FakeRemote, wait_until};
@@ -102,4 +102,51 @@ async fn a_review_asks_the_question_of_its_code_or_else_of_its_reason() {
 fn the_book_has_the_pages_that_reviews_name() {
     let contents = include_str!("../../../book/src/SUMMARY.md");
     assert_has(contents, &["[Reviews]", "[Restored runs]", "[Quarantined runs]", "[Discrepancies]"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_review_of_a_call_shows_its_once_key_and_hides_what_its_reader_may_not_see() {
+    let company = Company::open().await;
+    let worker = start_worker(company.store.clone(), &company.bank).await;
+    let bill = || billed(4_711_004, "DE02-secret".to_owned());
+    let _ = worker.start(bill()).await.unwrap().outcome().await.unwrap();
+    let run = worker.start(bill()).key("a").await.unwrap().id();
+    company.review(run).await;
+    let texts = shown(&company, run).await;
+    for text in &texts {
+        assert_has(text, &[&format!("{run}:1:settle"), "https://bank.example/payments/", "4711004", "redacted"]);
+        assert!(!text.contains("DE02-secret"), "{text}");
+    }
+    assert_has(&texts[1], &["payment = 4711004, of `settle`", "42.00 EUR"]);
+    assert!(!company.command(ADMIN, "review show a").text.contains("4711004"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_review_before_a_once_step_shows_that_key_the_input_and_the_earlier_steps() {
+    let (company, _worker, run) = bill_after_a_restore().await;
+    let texts = shown(&company, run).await;
+    for text in &texts {
+        assert_has(text, &["payment", "4711004", &format!("{run}:0:hold")]);
+        assert!(!text.contains("DE02-secret"), "{text}");
+    }
+    assert_has(&texts[0], &["<code>payment</code> = <code>invoice</code>"]);
+    assert_has(&texts[1], &["payment = `invoice`, from the inputs of `settle`, which the run has yet to call"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_review_of_the_path_after_a_restore_shows_the_signal_that_chose_it() {
+    let company = Company::open().await;
+    let worker = start_worker(company.store.clone(), &company.bank).await;
+    let run = worker.start(screened()).key("a").await.unwrap();
+    wait_until!(run.status().await.unwrap().state == saga_core::decide::State::Waiting);
+    assert!(worker.stop(saga_core::time::seconds(5)).await);
+    let since = company.client.now().await.unwrap();
+    assert!(company.operator(ADMIN).start_recovery(since, "restored").await.unwrap().is_accepted());
+    let worker = start_worker(company.store.clone(), &company.bank).await;
+    let run = worker.find::<screened>("a").await.unwrap().unwrap();
+    run.send(Screening { verdict: "harmless".to_owned() }).await.unwrap();
+    assert_eq!(company.review(run.id()).await.last.code.as_deref(), Some("restored_path"));
+    for text in shown(&company, run.id()).await {
+        assert_has(&text, &["Screening", "harmless", &format!("{}:0:pledge", run.id())]);
+    }
 }

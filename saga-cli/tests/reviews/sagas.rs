@@ -1,8 +1,11 @@
 //! A saga for each kind of review. Each gives up at its first error, and names the undo of `x` as `undo x`.
 
 use saga_core::time::hours;
-use saga_core::{CheckResult, Engine, Saga, Settings, StepCx, StepError, UndoCx, join, saga, sleep, step};
+use saga_core::{
+    CheckResult, Engine, Saga, Settings, Signal, StepCx, StepError, UndoCx, join, saga, signal, sleep, step,
+};
 use saga_faults::{FakeRemote, RemoteError};
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,6 +16,7 @@ pub async fn start_worker(store: Arc<dyn saga_core::store::Store>, bank: &FakeRe
     settings.poll = Duration::from_millis(200);
     let builder = Engine::builder(store, bank.clone()).settings(settings);
     let builder = builder.saga::<returned>().saga::<booked>().saga::<pledged>().saga::<side_by_side>();
+    let builder = builder.saga::<screened>();
     builder.saga::<locked>().saga::<billed>().saga::<buggy>().saga::<wired>().start().await.unwrap()
 }
 
@@ -153,5 +157,23 @@ pub async fn wire(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
 #[saga(version = 1, owner = "shop")]
 pub async fn wired(cx: &mut Saga) -> Result<(), Failed> {
     wire(cx).await?;
+    Ok(())
+}
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+pub struct Screening {
+    pub verdict: String,
+}
+
+/// After a restore, a person has to say whether the screening had the same verdict the first time.
+#[saga(version = 1, owner = "shop")]
+pub async fn screened(cx: &mut Saga) -> Result<(), Failed> {
+    pledge(cx).await?;
+    let screening = signal::<Screening>(cx).forever().await;
+    if screening.verdict == "harmless" {
+        ship(cx).await?;
+    } else {
+        wire(cx).await?;
+    }
     Ok(())
 }

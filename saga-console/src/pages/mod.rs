@@ -22,6 +22,7 @@ pub(crate) mod restart;
 mod retry_now;
 pub(crate) mod review;
 pub(crate) mod review_actions;
+mod review_facts;
 mod review_plans;
 pub(crate) mod reviews;
 pub(crate) mod rewind;

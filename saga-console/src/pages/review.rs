@@ -1,6 +1,7 @@
 //! The page of one review: the evidence, warnings and notes next to the decision forms.
 
 use super::decision_forms::{ReviewForms, decisions};
+use super::review_facts::{once_keys, signals_and_steps};
 use super::review_plans::ReviewPlans;
 use super::reviews::{status_badge, title};
 use super::steps::{failure, phase};
@@ -16,8 +17,8 @@ use saga_core::journal::{Action, Reason};
 use saga_core::operator::{CarriedOut, HistoryEntry, ReviewView, RunDetails, RunPage, StepPage};
 use saga_core::store::audit::Recorded;
 use saga_core::{FailureReport, RunId, Timestamp};
-use saga_operator::SKIP;
 use saga_operator::text::{Guidance, duration, guidance, status_first};
+use saga_operator::{ReviewFacts, SKIP};
 
 pub(crate) async fn show(context: RequestContext, ReviewPath(run, review): ReviewPath) -> PageResult {
     page(&context, run, review, None).await
@@ -82,6 +83,7 @@ pub(crate) async fn page(
     let version = format!("{}-{proposed}-{cancelled}-{}", view.length, view.decided.is_some());
     let warning = context.operator.review_warning(view).await?;
     let holder = context.operator.claim_holder(view).await?;
+    let facts = context.operator.review_facts(&details, view).await?;
     let run_url = context.run_url(run);
     let content = html! {
         p.crumbs { a href=(context.reviews_url()) { "Reviews" } " / " a href=(run_url) { (view.saga) " " (name) } }
@@ -100,7 +102,7 @@ pub(crate) async fn page(
         }
         div.two {
             div {
-                section #evidence data-live aria-label="What is known" { (evidence(context, &details, view, step, &last, now)) }
+                section #evidence data-live aria-label="What is known" { (evidence(context, &details, view, step, &facts, &last, now)) }
                 section #notes data-live { (notes(&run_page.deeds, review, now)) }
             }
             section #choices data-live data-length=(version) aria-label="Decisions" { (decisions(&forms)) }
@@ -195,6 +197,7 @@ fn evidence(
     details: &RunDetails,
     view: &ReviewView,
     step: Option<&StepPage>,
+    review_facts: &ReviewFacts,
     last: &FailureReport,
     now: Timestamp,
 ) -> Markup {
@@ -215,6 +218,8 @@ fn evidence(
                 Reason::Discrepancy => { dt { "Difference" } dd { (failure(&view.last)) } dt { "Run state" } dd { (display::run_state(&run_page.status)) } }
                 _ => { dt { "Last result" } dd { (failure(last)) } }
             }
+            (once_keys(context, review_facts))
+            @if let Some(input) = &review_facts.input { dt { "Input of the run" } dd { (components::value(context, input)) } }
             @for label in run_page.labels() { dt { "Label" } dd { code.break { (label) } } }
             @if let Some(first) = view.first.as_ref().filter(|first| **first != view.last) { dt { "First error" } dd { (failure(first)) } }
             @if let Some(amount) = &facts.amount { dt { "Amount" } dd { b.amount { (amount) } } }
@@ -229,6 +234,7 @@ fn evidence(
             @if let Some(step) = step {
                 @if let Some(contract) = &step.promise { dt { "Step" } dd { (step.view.step) ": " (super::steps::contract_text(contract, Some(facts))) } }
                 dt { "Effect" } dd { (step.view.state) }
+                @if let Some(check) = review_facts.steps.first().and_then(|step| step.check.as_ref()) { dt { "Last check" } dd { (check) } }
                 dt { "Step key" } dd { code.break { (step.key) } (super::steps::other_key_forms(view.run, step)) @if let Some(link) = &facts.link { div { (super::steps::remote_link(link)) } } }
                 @for (name, text) in &step.view.inputs { dt { (name) } dd { (super::steps::input(context, details, step.view.call, name, text)) } }
                 dt { "Attempts" } dd {
@@ -244,6 +250,7 @@ fn evidence(
             }
             @if let Some(reason) = &run_page.broken { dt { "Journal" } dd { (display::message(reason)) } }
         }
+        @if view.call.is_none() { (signals_and_steps(context, details, review_facts)) }
     }
 }
 

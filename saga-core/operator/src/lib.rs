@@ -54,3 +54,4 @@ pub use views::{Evidence, RunNames, RunView, call_name, diagram, timeline};
 pub use views::{FailingRuns, FailureCause};
 #[cfg(feature = "schedules")]
 pub use views::{HoldUp, RequestedRun, ScheduleView};
+pub use views::{OnceKey, ReceivedSignal, ReviewFacts, ReviewedStep};

@@ -160,11 +160,14 @@ fn once(step: &StepModel) -> Option<TokenStream> {
     let krate = &step.krate;
     let key @ Key { value, settings, .. } = step.settings.named("once")?;
     let name = key_name(key, &step.inputs);
+    let source = quote!(::core::stringify!(#value));
     let value = key_function(step, value);
     let remembered = option(settings.code("ttl"));
     let step_name = if key.is_shorthand { Some(quote!(<Self as #krate::Step>::CONTRACT.name)) } else { None };
     let step = option(step_name);
-    Some(quote!(#krate::__private::Once { name: #name, value: #value, remembered: #remembered, short_form_of: #step }))
+    Some(
+        quote!(#krate::__private::Once { name: #name, value: #value, source: #source, remembered: #remembered, short_form_of: #step }),
+    )
 }
 
 fn limit_key(step: &StepModel) -> Option<TokenStream> {

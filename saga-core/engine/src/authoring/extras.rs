@@ -79,6 +79,8 @@ pub struct Once {
     pub name: &'static str,
     /// Computes the value from the inputs.
     pub value: KeyOf,
+    /// The expression of the value, as it is written.
+    pub source: &'static str,
     /// The time for which a claim outlives a purge.
     pub remembered: Option<Duration>,
     /// The step that has declared the key as `once(input)`, without a name. Its wrappers have the same value here.

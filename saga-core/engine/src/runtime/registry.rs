@@ -14,7 +14,7 @@ use saga_model::contract::{Breaker, Keep, KeyMemory, QuietPeriod, RaisedTimeout}
 use saga_model::decide::{RetryDefaults, skip, steps_beside_a_pivot};
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::{
-    Definition, LimitNotes, NodeKind, On, Origin, ResultShapes, Revealed, Revision, SignalNotes, StepNotes,
+    Definition, LimitNotes, NodeKind, On, OnceNotes, Origin, ResultShapes, Revealed, Revision, SignalNotes, StepNotes,
     StoredDefinition, Values,
 };
 use saga_model::exchange::{CallReaders, DecodeError};
@@ -242,6 +242,7 @@ fn step_notes(extras: &Extras) -> StepNotes {
         has_worth: extras.amount.is_some(),
         two_people_above: extras.two_people_above,
         link: extras.link.map(str::to_owned),
+        once: extras.once.map(|once| OnceNotes { name: once.name.to_owned(), expression: once.source.to_owned() }),
     }
 }
 

@@ -39,7 +39,7 @@ pub use origin::Origin;
 pub use parts::{Spliced, SplicedNotes, part_node};
 pub use revision::{Difference, PartVersions, Revision};
 pub use stored::{Promise, Shape, StoredDefinition, StoredEdge, StoredNode};
-pub use values::{LimitNotes, ResultShapes, Revealed, SignalNotes, StepNotes, Values};
+pub use values::{LimitNotes, OnceNotes, ResultShapes, Revealed, SignalNotes, StepNotes, Values};
 
 use crate::contract::{Reversibility, StepContract};
 use core::time::Duration;

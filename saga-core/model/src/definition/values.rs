@@ -178,6 +178,18 @@ pub struct StepNotes {
     pub two_people_above: Option<u64>,
     /// The URL template of the effect at the remote service.
     pub link: Option<String>,
+    /// The step's `once` key. Definitions of earlier releases do not say.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub once: Option<OnceNotes>,
+}
+
+/// A step's `once(name = expression)`. A journal has only the digest of the expression's value.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct OnceNotes {
+    /// The name of the key.
+    pub name: String,
+    /// The source text that computes the value from the step's inputs.
+    pub expression: String,
 }
 
 /// The metadata of a limit for operator tools.

@@ -12,7 +12,7 @@ use saga_engine::client::step_view::MASK;
 use saga_engine::storage::progress::read_reports;
 use saga_engine::{ClientError, storage::codec};
 use saga_model::definition::Values;
-use saga_model::journal::{Entry, Run, SavedCheckpoint};
+use saga_model::journal::{CallState, Entry, Run, SavedCheckpoint, WaitKind};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::StoredEntry;
 use serde::Serialize;
@@ -52,6 +52,9 @@ pub struct RunDetails {
     pub is_truncated: bool,
     #[serde(skip)]
     evidence: BTreeMap<CallNumber, Vec<Evidence>>,
+    /// The name of the signal that each wait is for.
+    #[serde(skip)]
+    pub(super) awaited_signals: BTreeMap<CallNumber, String>,
 }
 
 impl RunDetails {
@@ -160,6 +163,7 @@ impl Operator {
             shows_input,
             is_truncated,
             evidence,
+            awaited_signals: folded.map(awaited_signals).unwrap_or_default(),
         })
     }
 
@@ -232,6 +236,18 @@ fn partly_redacted_input(run: &Run, metadata: &Values, disclosure: &Disclosure) 
     };
     let fields: Vec<String> = crate::json::fields(&input)?.into_iter().map(field).collect();
     Some(format!("{{{}}}", fields.join(",")))
+}
+
+fn awaited_signals(run: &Run) -> BTreeMap<CallNumber, String> {
+    let mut names = BTreeMap::new();
+    for (number, call) in (0..).zip(&run.calls) {
+        if let CallState::Wait(wait) = call
+            && let WaitKind::Signal { name, .. } = &wait.kind
+        {
+            names.insert(CallNumber(number), name.clone());
+        }
+    }
+    names
 }
 
 fn values(page: &RunPage) -> impl Iterator<Item = &String> {

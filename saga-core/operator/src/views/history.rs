@@ -8,7 +8,7 @@ use saga_engine::encoding::Encoding;
 use saga_engine::storage::codec;
 use saga_model::definition::StoredDefinition;
 use saga_model::exchange::FailureReport;
-use saga_model::journal::{Entry, Phase, describe};
+use saga_model::journal::{Entry, Phase, RecoveryEvent, describe};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::StoredEntry;
@@ -60,7 +60,7 @@ pub struct AttemptView {
 }
 
 // The two values of `AttemptView::outcome` that stand for success.
-const DONE: &str = "done";
+pub(super) const DONE: &str = "done";
 const UNDONE: &str = "undone";
 
 impl AttemptView {
@@ -193,6 +193,8 @@ pub(crate) fn attempts(page: &[StoredEntry], encoding: &Encoding) -> BTreeMap<Ca
             Entry::Looked { found, again_in, .. } => {
                 finish(describe::look(found), None, again_in.map(|delay| at.plus(delay)))
             }
+            // After a restore, a check has found the effect of a completed step.
+            Entry::Recovery(RecoveryEvent::Confirmed(_)) => finish(DONE, None, None),
             Entry::StepDone { .. } => finish(DONE, None, None),
             Entry::Undone { .. } => finish(UNDONE, None, None),
             Entry::StepFailed { .. } => finish("not applied", None, None),
