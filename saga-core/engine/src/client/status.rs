@@ -238,7 +238,15 @@ impl fmt::Display for Status {
             f.write_str("; a cancel was accepted")?;
         }
         if let Some(until) = self.until {
-            write!(f, " ({} {until})", if self.retrying.is_empty() { "until" } else { "the run continues at" })?;
+            let label = if self.retrying.is_empty() {
+                "until"
+            } else if self.retrying.iter().all(|call| call.breaker.is_some()) {
+                // The provider may be back in a minute. `until` is only the end of the breaker's `max_wait`.
+                "waits at most until"
+            } else {
+                "the run continues at"
+            };
+            write!(f, " ({label} {until})")?;
         }
         if self.unconsumed_signals > 0 && self.state.is_terminal() {
             write!(f, "; {} signals were never consumed", self.unconsumed_signals)?;
