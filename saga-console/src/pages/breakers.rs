@@ -1,5 +1,6 @@
 //! The circuit breakers, and the forms for their maintenance windows.
 
+use super::causes;
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::display;
@@ -37,6 +38,9 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
 
 async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageResult {
     let breakers = context.operator.breakers().await?;
+    let now = context.operator.client().now().await?;
+    let is_any_open = breakers.iter().any(|breaker| breaker.state != BreakerState::Closed);
+    let failing = if is_any_open { context.operator.causes(None, None).await? } else { Vec::new() };
     let content = html! {
         div.title { h1 { "Circuit breakers" } }
         (components::form_error(form_error.as_ref()))
@@ -46,6 +50,9 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
             h2 { (breaker.name) }
             (status(context, breaker))
             @if let Some(reason) = &breaker.reason { div.notice { "Reason: " (components::quote(reason)) } }
+            @if let Some(at) = breaker.last_probe { p { "The last probe was sent " (display::age(at, now)) " ago." } }
+            @let waiting = Vec::from_iter(failing.iter().filter(|cause| cause.breaker.as_ref() == Some(&breaker.name)).cloned());
+            @if !waiting.is_empty() { (causes::table(context, &waiting, None, now)) }
             (form(context, breaker, true, submitted))
             @if breaker.state != BreakerState::Closed { (form(context, breaker, false, submitted)) }
         } }

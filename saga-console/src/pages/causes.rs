@@ -29,7 +29,8 @@ pub(crate) fn table(context: &RequestContext, causes: &[FailureCause], tenant: O
         return html! { p.empty { "No step is failing." } };
     }
     let has_amounts = causes.iter().any(|cause| !cause.amounts.is_empty());
-    let can_act = context.operator.may_not(Right::Act).is_none();
+    // On the breakers' page, each button would lead to that same page.
+    let can_act = context.operator.may_not(Right::Act).is_none() && !context.path.starts_with("/breakers");
     html! {
         table.lines.causes {
             thead { tr {

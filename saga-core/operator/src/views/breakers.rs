@@ -47,6 +47,9 @@ pub struct BreakerView {
     pub since: Option<Timestamp>,
     /// The code of the failure that opened it.
     pub code: Option<String>,
+    /// The time of the latest probe of an open breaker, if it has sent one.
+    #[serde(skip)]
+    pub last_probe: Option<Timestamp>,
     /// The end of the maintenance window that is in progress.
     #[serde(serialize_with = "saga_model::run::optional_as_text")]
     pub maintenance_until: Option<Timestamp>,
@@ -88,12 +91,17 @@ impl BreakerView {
             Some(outage) if outage.is_recovering => BreakerState::Recovering,
             Some(_) => BreakerState::Open,
         };
+        let last_probe = match &outage {
+            Some(outage) if state == BreakerState::Open && outage.is_current(outage.issued) => Some(outage.issued),
+            _ => None,
+        };
         let open_window = if maintenance_until.is_some() { maintenance } else { None };
         BreakerView {
             name,
             state,
             since: outage.as_ref().map(|outage| outage.since),
             code: outage.and_then(|outage| outage.trigger?.code),
+            last_probe,
             maintenance_until,
             reason: open_window.as_ref().and_then(|window| window.reason.clone()),
             opened_by: open_window.map(|window| window.by),

@@ -35,7 +35,8 @@ pub struct FailureCause {
     /// The time of the earliest failure that is still unresolved.
     #[serde(serialize_with = "saga_model::run::as_text")]
     pub since: Timestamp,
-    /// The latest error message of the call that has failed for longest.
+    /// The latest error message of the call that has failed for longest. For calls that wait at a circuit breaker, it
+    /// is the service's error, if one of the scanned runs has received it.
     pub message: String,
     /// The total of the failing calls in each currency. If the step declares no amount, it is the total of the runs'
     /// other effects.
@@ -48,6 +49,9 @@ pub struct FailureCause {
     /// The circuit breaker at which any of the calls waits. A retry does not pass it.
     #[serde(skip)]
     pub breaker: Option<String>,
+    /// The start of the failures of the call that `message` is from, or `None` while that only describes a breaker.
+    #[serde(skip)]
+    message_since: Option<Timestamp>,
 }
 
 impl FailureCause {
@@ -86,6 +90,7 @@ impl FailureCause {
             actions: Vec::new(),
             proposals: 0,
             breaker: None,
+            message_since: None,
         }
     }
 
@@ -99,9 +104,12 @@ impl FailureCause {
             if self.breaker.is_none() {
                 self.breaker.clone_from(&call.breaker);
             }
-            if call.since < self.since {
-                self.since = call.since;
-                self.message.clone_from(&call.message);
+            self.since = self.since.min(call.since);
+            if let Some(error) = call.attempt_error()
+                && self.message_since.is_none_or(|since| call.since < since)
+            {
+                self.message_since = Some(call.since);
+                error.clone_into(&mut self.message);
             }
         }
         for action in &run.actions {
@@ -176,7 +184,22 @@ impl Operator {
         }
         let mut causes = Vec::from_iter(causes.into_values());
         causes.sort_by_key(|cause| Reverse(cause.runs));
+        explain_unsent_calls(&mut causes);
         Ok(FailingRuns { causes, retrying })
+    }
+}
+
+/// Failed authorizations have opened a breaker, for example, and no capture has been sent since. The cause of the
+/// captures then gets the error of the authorizations. The breaker stores no message, because all tenants share it.
+fn explain_unsent_calls(causes: &mut [FailureCause]) {
+    let mut errors = BTreeMap::new();
+    for cause in causes.iter().filter(|cause| cause.breaker.is_some() && cause.message_since.is_some()) {
+        errors.entry((cause.breaker.clone(), cause.code.clone())).or_insert_with(|| cause.message.clone());
+    }
+    for cause in causes.iter_mut().filter(|cause| cause.message_since.is_none()) {
+        if let Some(error) = errors.get(&(cause.breaker.clone(), cause.code.clone())) {
+            cause.message.clone_from(error);
+        }
     }
 }
 

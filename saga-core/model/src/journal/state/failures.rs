@@ -40,9 +40,18 @@ pub struct FailingCall {
     streak: Option<Streak>,
     #[serde(skip)]
     last_breaker: Option<String>,
+    #[serde(skip)]
+    error_before_wait: Option<String>,
 }
 
 impl FailingCall {
+    /// Returns the message of an attempt that has failed with this call's code. A call that waits at a breaker has
+    /// none if it was never sent.
+    #[doc(hidden)]
+    pub fn attempt_error(&self) -> Option<&str> {
+        if self.breaker.is_some() { self.error_before_wait.as_deref() } else { Some(&self.message) }
+    }
+
     /// Returns `Forward` if the engine is retrying the step, and `Undo` if it is retrying the undo. A check counts for
     /// the one that it follows. Returns `None` if nothing has failed since the latest review or wait at a breaker.
     #[doc(hidden)]
@@ -112,7 +121,21 @@ impl Run {
             breaker: self.breaker_wait(call).map(|wait| wait.hold.breaker.clone()),
             streak: failures.streak,
             last_breaker: failures.last_breaker.clone(),
+            error_before_wait: self.error_before_wait(call),
         })
+    }
+
+    /// Returns the latest error of a call that waits at a breaker, if it has the code that has opened the breaker.
+    fn error_before_wait(&self, call: CallNumber) -> Option<String> {
+        let hold = &self.breaker_wait(call)?.hold;
+        let step = self.step(call)?;
+        // A charge has failed, for example, and its check is the attempt that waits.
+        let (failure, _) = step.attempts(hold.phase).last.as_deref().or(step.forward.last.as_deref())?;
+        let has_same_code = match code_of(failure) {
+            Some(code) => hold.report.code == Some(code),
+            None => Code::of(&hold.report) == Some(Code::BreakerOpen),
+        };
+        if has_same_code { Some(failure.message.clone()) } else { None }
     }
 
     /// Returns the failure that the open review is about.
@@ -135,6 +158,7 @@ impl Run {
             breaker: None,
             streak: None,
             last_breaker: None,
+            error_before_wait: None,
         }
     }
 
