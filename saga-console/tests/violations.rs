@@ -31,6 +31,10 @@ async fn an_operator_keeps_a_leftover_and_later_releases_its_claim() {
         shop.open_review(run.id()).await;
         let url = format!("/runs/{}/reviews/1", run.id());
         let page = get(&shop.app, "anna operator", &url).await;
+        let overview = get(&shop.app, "anna operator", "/").await.text;
+        let phrase =
+            if unlocks { "holds its <code>once</code> claim</a>" } else { "an effect that must not remain</a>" };
+        assert!(overview.contains(phrase) && !overview.contains('`'), "{overview}");
         let seen = page.hidden("seen");
         let form = [fields, &[("seen", &seen), ("why", "checked")]].concat();
         post(&shop.app, "anna operator", &format!("{url}/decide"), &form).await.location();

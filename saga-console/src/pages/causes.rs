@@ -10,6 +10,7 @@ use saga_core::Timestamp;
 use saga_core::journal::{Action, Phase, Reason};
 use saga_core::operator::{FailureCause, Right};
 use saga_core::store::{ReviewFilter, ReviewQuery};
+use saga_operator::Code;
 use saga_operator::text::{concern, status_first};
 
 /// The maximum number of causes to show. Applications choose their error codes freely, so there can be as many causes
@@ -40,16 +41,27 @@ pub(crate) fn table(context: &RequestContext, causes: &[FailureCause], tenant: O
             } }
             tbody { @for cause in causes.iter().take(MAX_ROWS) { tr data-row {
                 @let filter = filter(cause).with("tenant", tenant);
-                @let message = status_first(&cause.message);
                 @let runs = filter.with("state", Some(cause.state().name()));
                 @let url = |path: &str, filter: &Fields| context.url(format_args!("{path}{}", filter.query_string()));
                 // A user who is limited to owners can see runs whose reviews are not in that user's list.
                 @let has_reviews = cause.review.is_some() && context.operator.access().owners().is_none();
-                td.what {
-                    a href=(if has_reviews { url("/reviews", &filter) } else { url("/runs", &runs) }) { (title(cause)) }
-                    small.tenant { " in " (cause.saga) }
+                @let link = if has_reviews { url("/reviews", &filter) } else { url("/runs", &runs) };
+                @if let Some(code) = engine_code(cause) {
+                    td.what colspan="2" {
+                        a href=(link) { (cause.step.as_deref().unwrap_or("The run")) " " (display::message(code.problem())) }
+                        small.tenant { " in " (cause.saga) ", with the code " code { (code.name()) } }
+                    }
+                } @else {
+                    @let message = status_first(&cause.message);
+                    td.what {
+                        a href=(link) { (title(cause)) }
+                        small.tenant { " in " (cause.saga) }
+                    }
+                    td.long title=(message) {
+                        @if let Some(code) = &cause.code { code.error-code { (code) } " " }
+                        span.message { (display::message(&message)) }
+                    }
                 }
-                td.long title=(message) { @if let Some(code) = &cause.code { code { (code) } " " } (message) }
                 td.age data-label="Failing for" { (display::age(cause.since, now)) small.tenant { " since " (display::time(cause.since)) } }
                 td.sum data-label="Runs" { a href=(url("/runs", &runs)) { b { (cause.runs) } } }
                 @if has_amounts { td.sum { @for amount in &cause.amounts { div.amount { (amount) } } } }
@@ -100,9 +112,16 @@ fn filter(cause: &FailureCause) -> Fields {
         .with("no_code", if cause.code.is_none() { Some("yes") } else { None })
 }
 
+/// Returns the code of reviews that the engine has opened for a reason of its own. Its short phrase fits all runs of
+/// the cause, whereas the message is a paragraph about one of them. A review never has an application's reserved code.
+fn engine_code(cause: &FailureCause) -> Option<Code> {
+    let code = Code::named(cause.code.as_deref()?)?;
+    if cause.review.is_some() && code.is_reserved() { Some(code) } else { None }
+}
+
 fn title(cause: &FailureCause) -> String {
     let problem = match (cause.review, cause.phase) {
-        (Some(reason), _) => display::problem(reason, cause.code.as_deref()),
+        (Some(reason), _) => display::reason(reason),
         (None, Some(Phase::Undo)) => "retrying the undo",
         (None, Some(Phase::Check)) => "retrying the check",
         (None, _) => "retrying",

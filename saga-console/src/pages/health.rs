@@ -115,7 +115,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
                         @else { code { (run.run) } }
                     }
                     td { (display::reason(run.reason)) }
-                    td.long title=(run.cause) { (run.cause) }
+                    td.long title=(run.cause) { span.two-lines { (display::message(&run.cause)) } }
                     td data-label="Owner" { (run.owner) }
                 } } }
             }

@@ -232,7 +232,7 @@ fn journal_row(context: &RequestContext, entry: &HistoryEntry) -> Markup {
             time datetime=(entry.at) title=(entry.at) data-local="clock" { (entry.at.to_string().get(11..23).unwrap_or_default()) }
             div {
                 @if let Some(step) = &entry.step { b { (step) } " " }
-                (status_first(&entry.words))
+                (display::message(status_first(&entry.words)))
                 @if let Some(payload) = &entry.payload {
                     " " @if context.operator.principal().payloads { (crate::value::raw(payload)) } @else { (components::value(context, payload)) }
                 }

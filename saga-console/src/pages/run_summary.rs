@@ -64,7 +64,7 @@ pub(crate) async fn overview(
             @if !in_children.is_empty() { div { dt { "Amounts of child runs" } dd { (amounts::nonzero_sums(in_children)) } } }
             @if let Some(step) = &status.step { div { dt { "At step" } dd { (step) } } }
             @if let Some(until) = status.until { div { dt { @if status.retrying.is_empty() { "Waits until" } @else if status.retrying.iter().all(|call| call.breaker.is_some()) { "Waits at most until" } @else { "Next attempt" } } dd { (display::time(until)) } } }
-            @if !error.is_empty() { div { dt { "Last error" } dd.value { (status_first(&error)) } } }
+            @if !error.is_empty() { div { dt { "Last error" } dd.value { (display::message(status_first(&error))) } } }
             @if let Some(deadline) = page.deadline && !status.state.is_terminal() { div { dt { "Deadline" } dd { (display::time(deadline)) } } }
             @if !status.tenant.is_empty() { div { dt { "Tenant" } dd { (status.tenant) } } }
             div { dt { "Owner" } dd { (page.owner) } }
@@ -104,7 +104,7 @@ pub(crate) fn review_table(context: &RequestContext, page: &RunPage, now: Timest
                 td.age data-label="Opened" { (display::age(review.opened, now)) " ago" }
                 td.what {
                     a href=(context.review_url(review.run, review.review)) { (reviews::title(review)) }
-                    @if let Some(message) = message { div { small.value { (message) } } }
+                    @if let Some(message) = message { div { small.value { (display::message(message)) } } }
                 }
                 td data-label="Owner" { (review.owner) @if let Some(assignee) = &review.assignee { " \u{2192} " b { (assignee) } } }
                 td { (reviews::status_badge(review)) }

@@ -133,7 +133,7 @@ fn attempt_details(attempt: &AttemptView, previous: Option<&FailureReport>, now:
 
 pub(crate) fn failure(report: &FailureReport) -> Markup {
     html! {
-        span.value { (status_first(&report.message)) }
+        span.value { (display::message(status_first(&report.message))) }
         @if let Some(code) = &report.code { small { " code " code { (code) } } }
         (reference(report))
     }
