@@ -23,8 +23,10 @@ async fn an_operator_reads_a_failing_order_and_pastes_the_refunds_id() {
     let mut labels = texts(&browser, ".diagram .label").await;
     labels.sort();
     assert_eq!(labels, ["failed", "no items", "otherwise", "passed is true", "succeeded"]);
-    let why = texts(&browser, ".why").await.concat();
-    assert!(why.contains("unknown outcome: 503 Service Unavailable: upstream unavailable (POST 127."), "{why}");
+    assert_eq!(texts(&browser, ".why .activity").await, ["unknown outcome payments must decide"]);
+    assert_eq!(texts(&browser, ".why .state").await, ["unknown outcome"]);
+    let error = texts(&browser, ".why .error").await.concat();
+    assert!(error.starts_with("503 Service Unavailable: upstream unavailable (POST 127."), "{error}");
     assert_eq!((errors_in("#status, #reviews").await, errors_in("#steps").await), (1, 1));
     assert_eq!(texts(&browser, ".steps .name a").await, [3, 4, 5].map(|call| format!("order-1/shipment#{call}")));
     assert_eq!(texts(&browser, ".steps .values a").await, ["the result of authorize#0", "the result of capture#2"]);
@@ -55,7 +57,7 @@ async fn an_operator_reads_a_failing_order_and_pastes_the_refunds_id() {
 
     visit_run(&browser, "order-waiting", orders.shipping).await;
     browser.wait_for_text("(run order-2/shipment#").await;
-    browser.wait_for_text("its child shipment is in review: ").await;
+    browser.wait_for_text("its child shipment is in review\n503 Service Unavailable").await;
     click_live(&browser, ".why .primary").await;
     browser.wait_for_text("Reviews / shipment order-2/shipment#4").await;
 }

@@ -35,6 +35,7 @@ pub(crate) mod sagas;
 pub(crate) mod schedules;
 pub(crate) mod search;
 pub(crate) mod signal;
+mod stall;
 pub(crate) mod start;
 mod steps;
 mod throughput;

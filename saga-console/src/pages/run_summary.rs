@@ -1,5 +1,6 @@
 //! The top of a run's page: why the run is not moving, what to do next, its facts and its reviews.
 
+use super::stall::{self, Stall};
 use super::{amounts, reviews};
 use crate::context::RequestContext;
 use crate::error::PageResult;
@@ -9,7 +10,7 @@ use saga_core::Timestamp;
 use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::operator::{Amounts, Relation, RunDetails, RunPage};
-use saga_operator::text::{stall_reason, status_first};
+use saga_operator::text::status_first;
 use saga_operator::timeline::Row;
 
 /// Renders the link to the action that the run waits for, if it waits for a person.
@@ -40,21 +41,18 @@ pub(crate) async fn overview(
     let RunDetails { page, amounts: totals, related, trace_id, .. } = details;
     let status = &page.status;
     let operator = &context.operator;
-    let mut reason = stall_reason(status).unwrap_or_default();
-    let error = status.error.as_deref().filter(|error| !reason.contains(error)).unwrap_or_default();
-    for review in &page.questions {
-        reason = reason.replacen(
-            &format!("decide: {}", review.reason.name()),
-            &format!("decide: {}", display::reason(review.reason)),
-            1,
-        );
-    }
+    let own = Stall::of(status);
+    let is_quoted = |error: &str| own.as_ref().is_some_and(|own| own.error.is_some() || own.activity.contains(error));
+    let error = status.error.as_deref().filter(|error| !is_quoted(error)).unwrap_or_default();
     let child_errors = operator.child_errors(std::slice::from_ref(status)).await?;
-    reason.extend(child_errors.get(&status.run).map(|error| format!("; {error}")));
-    let reason = operator.with_run_name(&reason).await?;
+    let of_child = child_errors.get(&status.run).map(|error| Stall::of_child(error));
+    let mut stalls = Vec::from_iter(own.into_iter().chain(of_child));
+    for stall in &mut stalls {
+        stall.name_runs(operator).await?;
+    }
     let error = operator.with_run_name(error).await?;
     Ok(html! {
-        @if !reason.is_empty() { p.why { span { b { "Why it is not moving: " } (display::message(status_first(&reason))) } (button) } }
+        @if !stalls.is_empty() { (stall::notice(&stalls, button)) }
         @else if !button.0.is_empty() { p.why { span { "A person is needed." } (button) } }
         @if let Some(broken) = &page.broken { p.notice.bad { "The journal is damaged or does not match the code. This page shows what can be read. " (display::message(broken)) } }
         dl.facts.across {

@@ -2,6 +2,7 @@
 
 use super::amounts;
 use super::filter::{self, ALL_STATES};
+use super::stall::Stall;
 use crate::context::RequestContext;
 use crate::error::PageResult;
 use crate::fields::Fields;
@@ -155,6 +156,10 @@ fn cells(
     restart: Option<&RunId>,
     now: Timestamp,
 ) -> Markup {
+    let stall = match &child_error {
+        Some(error) => Some(Stall::of_child(error)),
+        None => Stall::of(run),
+    };
     let reason = child_error.or_else(|| stall_or_error(run)).map(|reason| status_first(&reason));
     html! {
         td.age data-label="Started" { (display::age(run.created, now)) }
@@ -165,7 +170,10 @@ fn cells(
         }
         td { (display::run_state(run)) @if run.cancel_requested && !run.state.is_terminal() { small { " cancelling" } } (super::restart::link(context, restart)) }
         td data-label="At step" { (run.step.as_deref().unwrap_or_default()) }
-        td.long title=[&reason] { @if let Some(reason) = &reason { span.two-lines { (display::message(reason)) } } }
+        td.long.stall title=[&reason] {
+            @if let Some(stall) = stall { (stall.render()) }
+            @else if let Some(error) = &reason { span.two-lines { (display::message(error)) } }
+        }
         td.age data-label="Updated" { (display::age(run.updated, now)) }
     }
 }

@@ -1,6 +1,7 @@
 //! The form that sends a signal to a run. The operator API validates the value and authorizes the sender.
 
 use super::reviews;
+use super::stall::{self, Stall};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageResult;
@@ -11,7 +12,6 @@ use maud::{Markup, html};
 use saga_core::RunId;
 use saga_core::journal::Reason;
 use saga_core::operator::{Form, OperatorAction, Refusal};
-use saga_operator::text::{stall_reason, status_first};
 
 const TITLE: &str = "Send a signal";
 
@@ -35,11 +35,15 @@ async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError
     let plan = context.operator.plan(OperatorAction::Signal { run, signal, value: String::new() }).await?;
     let refusal = plan.refusal.filter(|refusal| matches!(refusal, Refusal::Forbidden { .. } | Refusal::Store(_)));
     let name = context.operator.run_name(run).await?;
+    let mut stall = Stall::of(status);
+    if let Some(stall) = &mut stall {
+        stall.name_runs(&context.operator).await?;
+    }
     let content = html! {
         p.crumbs { a href=(context.url("/runs")) { "Runs" } " / " a href=(context.run_url(run)) { (status.saga) " " (name) } }
         div.title { h1 { (TITLE) } p { "A signal that arrives early is kept until the run waits for it." } }
         (components::form_error(form_error.as_ref()))
-        @if let Some(reason) = stall_reason(status) { p.why { b { "Why it is not moving: " } (status_first(&context.operator.with_run_name(&reason).await?)) } }
+        @if let Some(stall) = stall { (stall::notice(&[stall], &Markup::default())) }
         @for review in open_requests {
             p.notice { "A review asks " b { (review.owner) } " for an answer: " a href=(context.review_url(review.run, review.review)) { (reviews::title(review)) } }
         }
