@@ -47,6 +47,7 @@ async fn overview_shows_the_runs_and_the_money_that_a_maintenance_window_holds_b
     let page = get(&shop.app, "vera viewer", &format!("/runs/{}", runs[0].id())).await.text;
     assert!(page.contains("waits at its circuit breaker") && !page.contains("for a permit"), "{page}");
     assert!(!page.contains("Next attempt"), "{page}");
+    assert!(page.contains(">waits to be sent<"), "{page}");
     let status = async || runs[0].status().await.unwrap().to_string();
     wait_until!(status().await.contains("(waits at most until "), seconds = 10, "{}", status().await);
     let page = get(&shop.app, "adam admin", "/").await.text;

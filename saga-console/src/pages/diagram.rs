@@ -147,6 +147,7 @@ fn style(visit: Visit) -> (&'static str, &'static str) {
 fn caption(node: &Node) -> String {
     let state = match node.mark.visit {
         Some(Visit::Passed) if !matches!(node.kind, Kind::Step | Kind::Child | Kind::Wait) => node.caption,
+        Some(Visit::Waiting) if node.kind == Kind::Step => "waits to be sent",
         Some(Visit::Reached) if node.mark.here.is_some() => "its parent can undo it",
         Some(visit) => style(visit).1,
         None if node.mark.is_possible => "perhaps",

@@ -32,7 +32,7 @@ pub enum Visit {
     Undoing,
     /// A step or child is in progress.
     Running,
-    /// A wait is open.
+    /// A wait is open, or a step waits for its first or next attempt.
     Waiting,
     /// The child was abandoned.
     Abandoned,
@@ -268,6 +268,7 @@ fn visit(run: &Run, call: CallNumber, children: &ChildStates) -> Visit {
         _ if is_open && run.open_review().is_some_and(|review| review.call == Some(call)) => Visit::InReview,
         Some(CallState::Step(step)) => {
             let is_undoing = step.undo.started > 0 || step.child.is_some_and(|child| child.recalled && !child.gone);
+            let is_between_attempts = step.child.is_none() && step.running().is_none();
             match step.status {
                 _ if step.undone.is_some() => Visit::Undone,
                 _ if let Some(visit) = visit_of_child(step, children) => visit,
@@ -277,6 +278,7 @@ fn visit(run: &Run, call: CallNumber, children: &ChildStates) -> Visit {
                 StepStatus::Done { .. } if run.is_rewound(call) => Visit::Rewound,
                 StepStatus::Done { .. } => Visit::Passed,
                 StepStatus::Open if step.doubt.is_some() && !step.kept => Visit::InDoubt,
+                StepStatus::Open if is_open && !step.kept && is_between_attempts => Visit::Waiting,
                 StepStatus::Open if is_open && !step.kept => Visit::Running,
                 StepStatus::Open if step.may_have_an_effect() && !is_open => Visit::InDoubt,
                 StepStatus::Open => Visit::Stopped,
