@@ -9,7 +9,7 @@ use saga_core::journal::Decision;
 use saga_core::operator::OperatorAction;
 use saga_core::time::days;
 use saga_core::{Engine, Saga, SagaType, Signal, StepCx, StepError, all, child, join, saga, signal, step};
-use saga_operator::diagram::Diagram;
+use saga_operator::diagram::{Diagram, Kind};
 use saga_programs::skip_without;
 use serde::{Deserialize, Serialize};
 
@@ -63,6 +63,17 @@ fn only_calls_that_can_fail_have_an_edge_to_a_refusal() {
     let sagas = [&beside::DEFINITION, &copies::DEFINITION, &rebooking::DEFINITION, &crate::orders::order::DEFINITION];
     // Without copies, `bill` is the first irreversible step.
     assert_eq!(sagas.map(refusable), ["print", "bill", "book book", "authorize capture shipment"]);
+}
+
+#[test]
+fn ends_with_the_same_text_are_one_node() {
+    for definition in [&crate::orders::order::DEFINITION, &auction::DEFINITION] {
+        let diagram = Diagram::of(&StoredDefinition::of(definition));
+        let ends = diagram.nodes.iter().filter(|node| matches!(node.kind, Kind::End | Kind::Refusal));
+        let mut ends = Vec::from_iter(ends.map(|node| node.text.as_str()));
+        ends.sort_unstable();
+        assert_eq!(ends, ["completed", "undone and refused"]);
+    }
 }
 
 #[saga(version = 1, owner = "tests")]

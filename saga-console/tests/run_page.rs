@@ -100,6 +100,9 @@ async fn visit(browser: &Browser, name: &str, path: &str) {
         assert_eq!(browser.run(overlaps).await, false, "the labels of the axis overlap at {width} px");
         browser.take_screenshot(name, width, dark).await;
         assert_eq!(browser.run(COVERED_LABELS).await, json!([]), "{name}");
+        let is_cut_off =
+            "const box = document.querySelector('.drawing:has(.diagram)'); return box?.scrollWidth > box?.clientWidth";
+        assert!(width < 1280 || browser.run(is_cut_off).await == false, "the diagram of {name} does not fit");
     }
 }
 

@@ -12,6 +12,9 @@ const LINE_HEIGHT: i32 = 14;
 /// The width up to which a diagram shrinks to fit a narrow screen. A wider one scrolls, so that it stays readable.
 const MAX_SHRINKING_WIDTH: i32 = 500;
 
+/// The same for the diagram's column on a wide screen.
+const MAX_FITTING_WIDTH: i32 = 900;
+
 /// Draws the diagram of a run, with its position in words and a key.
 pub(crate) fn draw_run(context: &RequestContext, diagram: &Diagram) -> Markup {
     let at = |here: Here| {
@@ -45,7 +48,8 @@ pub(crate) fn draw(context: &RequestContext, diagram: &Diagram) -> Markup {
     let has_run = diagram.nodes.iter().any(|node| node.mark.visit.is_some());
     html! {
         div.drawing tabindex="0" role="group" aria-label="The diagram of the saga" {
-            svg.diagram.of-run[has_run].shrinks[layout.width <= MAX_SHRINKING_WIDTH] width=(layout.width) height=(layout.height)
+            svg.diagram.of-run[has_run].shrinks[layout.width <= MAX_SHRINKING_WIDTH].fits[layout.width <= MAX_FITTING_WIDTH]
+                width=(layout.width) height=(layout.height)
                 viewBox={ "0 0 " (layout.width) " " (layout.height) } {
                 defs {
                     @for id in ["arrow", "arrow-taken"] {

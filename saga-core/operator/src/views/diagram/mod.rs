@@ -134,11 +134,49 @@ impl Diagram {
                 is_taken: agreement.edges.contains(index),
             })
         };
-        Diagram {
+        let diagram = Diagram {
             nodes: shown.iter().map(node).collect(),
             edges: graph.next.iter().flatten().filter(|edge| is_possible(**edge)).filter_map(edge).collect(),
             is_traced: agreement.is_traced,
+        };
+        diagram.with_shared_ends()
+    }
+
+    /// Draws ends with the same text as one node. A body with three `return Err(..)` would otherwise have three nodes
+    /// "undone and refused" side by side. The edges still show where the run has left the body.
+    fn with_shared_ends(self) -> Diagram {
+        let mut nodes: Vec<Node> = Vec::new();
+        // The index in `nodes` for each of the former nodes.
+        let mut indices = Vec::new();
+        for node in self.nodes {
+            let is_end = matches!(node.kind, Kind::End | Kind::Refusal);
+            let is_same_end = |other: &Node| is_end && other.kind == node.kind && other.text == node.text;
+            if let Some(index) = nodes.iter().position(is_same_end) {
+                indices.push(index);
+                if node.mark.visit.is_some() {
+                    nodes[index].mark = node.mark;
+                }
+            } else {
+                indices.push(nodes.len());
+                nodes.push(node);
+            }
         }
+        let mut edges: Vec<Edge> = Vec::new();
+        for edge in self.edges {
+            let edge = Edge { from: indices[edge.from], to: indices[edge.to], ..edge };
+            match edges.iter_mut().find(|other| other.looks_like(&edge)) {
+                Some(same) => same.is_taken |= edge.is_taken,
+                None => edges.push(edge),
+            }
+        }
+        Diagram { nodes, edges, is_traced: self.is_traced }
+    }
+}
+
+impl Edge {
+    fn looks_like(&self, other: &Edge) -> bool {
+        let has_same_nodes = self.from == other.from && self.to == other.to;
+        has_same_nodes && self.pattern == other.pattern && self.is_refusal == other.is_refusal
     }
 }
 
