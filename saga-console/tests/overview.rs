@@ -1,12 +1,13 @@
-//! The throughput on the overview, in a store with many recent runs.
+//! The overview's figures and charts.
 
 use crate::shop::{authenticate, get, reminder};
 use saga_console::Console;
-use saga_core::Client;
 use saga_core::operator::OperatorClient;
 use saga_core::store::{MemoryStore, VirtualClock};
-use saga_core::time::{millis, minutes};
+use saga_core::time::{millis, minutes, seconds};
+use saga_core::{Client, Engine, PlainFailure, Saga, StepCx, child, saga, step};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use tokio::time::sleep;
 
 #[tokio::test(start_paused = true)]
@@ -25,16 +26,60 @@ async fn the_overview_counts_a_bounded_number_of_runs_and_says_which() {
         assert!(fragments.iter().all(|fragment| page.contains(fragment)), "{fragments:?}: {page}");
     };
 
-    start(10_000).await;
-    assert_shows(&["<b>10000</b>", "10000 runs started in the last hour", "Runs started per 5 min"]).await;
-    start(1).await;
-    assert_shows(&["<b>10000+</b>", "More than 10000 runs have started in the last 12 s."]).await;
+    start(4_999).await;
+    assert_shows(&["<b>4999</b>", "4999 runs started in the last hour", "Runs started per 1 s"]).await;
 
-    sleep(minutes(20)).await;
+    sleep(minutes(19)).await;
     start(7).await;
-    let notice = "More than 10000 runs have started in the last hour, so the chart covers only the last 12 min.";
-    assert_shows(&["<b>10000+</b>", notice, "\"7 runs started in the last 12 min", "Runs started per 1 min"]).await;
+    let notice = "The charts have only the newest 5000 runs, which cover the last 19 min.";
+    assert_shows(&["<b>5000</b>", notice, "Runs started per 10 s"]).await;
 
     sleep(minutes(45)).await;
-    assert_shows(&["<b>7</b>", "\"7 runs started in the last hour"]).await;
+    assert_shows(&["<b>7</b>", "\"7 runs started in the last hour", "Runs started per 30 s"]).await;
+}
+
+#[derive(Clone, Default)]
+struct Oven {
+    is_broken: Arc<AtomicBool>,
+}
+
+#[step(irreversible, idempotent, retry(max_attempts = 1000, initial_interval = "5s", max_interval = "5s"))]
+async fn bake(cx: &StepCx<Oven>) -> Result<(), PlainFailure> {
+    if cx.env().is_broken.load(SeqCst) { Err(PlainFailure::transient("the oven is cold")) } else { Ok(()) }
+}
+
+#[saga(version = 1, owner = "kitchen")]
+async fn pizza(cx: &mut Saga) -> Result<(), PlainFailure> {
+    bake(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "kitchen")]
+async fn meal(cx: &mut Saga) -> Result<(), PlainFailure> {
+    child(cx, pizza()).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_outage_of_two_minutes_is_an_event_even_after_it_has_ended() {
+    let store = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
+    let oven = Oven::default();
+    let engine = Engine::builder(store.clone(), oven.clone()).saga_with_children::<meal>().start().await.unwrap();
+    let app = Console::new(OperatorClient::new(store), authenticate).router();
+    let order_for_two_minutes = async |is_broken| {
+        oven.is_broken.store(is_broken, SeqCst);
+        for _ in 0..12 {
+            engine.start(meal()).await.unwrap();
+            sleep(seconds(10)).await;
+        }
+        get(&app, "anna operator", "/").await.text
+    };
+
+    let page = order_for_two_minutes(false).await;
+    assert!(page.contains("<b>12</b>") && page.contains("in the last hour, plus 12 child runs"), "{page}");
+    let page = order_for_two_minutes(true).await;
+    assert_eq!(page.matches(" ago: 1 retrying<").count(), 12, "each meal has its own bar: {page}");
+    let page = order_for_two_minutes(false).await;
+    assert!(!page.contains(" retrying</title>") && page.contains("36 runs started in the last hour, and 36 completed"));
+    assert!(page.contains(" ago: 12 open<"), "{page}");
 }

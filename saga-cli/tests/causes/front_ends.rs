@@ -94,7 +94,7 @@ async fn the_first_page_leads_from_each_cause_to_its_runs_and_its_batch() {
     let company = in_an_outage().await;
     let browser = open(&company, ADMIN).await;
     browser.open("/").await;
-    assert_eq!(text(&browser, ".figure b").await, "3|9|16|0");
+    assert_eq!(text(&browser, ".figure b").await, "3|9|14|0");
     assert!(text(&browser, "#causes").await.contains(outage::AWKWARD));
     browser.check_page("overview").await;
     let rows = "return [...document.querySelectorAll('#causes tbody tr')].map((row) =>
@@ -129,7 +129,7 @@ async fn the_first_page_leads_from_each_cause_to_its_runs_and_its_batch() {
     browser.check_page("failing-health").await;
 
     let own = company.page("sam/viewer/globex/", "GET /").await.text;
-    assert!(own.contains("From 15 min ago: 1 retrying"), "{own}");
+    assert!(own.contains(" ago: 1 retrying"), "{own}");
     assert!(own.contains("10.00 EUR") && !own.contains("transfer") && !own.contains("/batches/new"), "{own}");
     assert_eq!(company.page(ADMIN, "GET /runs?code=a&no_code=yes").await.status, 400);
     let of_owner = company.page(ADMIN, "GET /?owner=finance").await.text;

@@ -59,7 +59,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
             (causes::other_reviews(&context, None, None).await?)
             (causes::table(&context, &causes, None, now))
         }
-        section #throughput data-live { h2 { "Throughput" } (recent.chart()) }
+        section #throughput data-live { h2 { "Throughput" } (recent.charts()) }
         section #reviews data-live {
             h2 { "Decisions that wait for a person" }
             @for notice in &rewinds { (notice) }

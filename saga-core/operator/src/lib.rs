@@ -50,7 +50,7 @@ pub use views::{
 };
 pub use views::{BreakerState, BreakerView, RecoveryView, UnguardedRun};
 pub use views::{DecisionPreview, DecisionPreviews};
-pub use views::{Evidence, RunNames, RunView, call_name, diagram, timeline};
+pub use views::{Evidence, RunNames, RunView, call_name, diagram, started_by, timeline};
 pub use views::{FailingRuns, FailureCause};
 #[cfg(feature = "schedules")]
 pub use views::{HoldUp, RequestedRun, ScheduleView};

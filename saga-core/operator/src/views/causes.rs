@@ -5,11 +5,11 @@ use saga_engine::ClientError;
 use saga_model::decide::State;
 use saga_model::exchange::Code;
 use saga_model::journal::{Action, Amount, FailingCall, Phase, Reason, ReviewKind};
-use saga_model::run::Timestamp;
+use saga_model::run::{RunId, Timestamp};
 use saga_store::{ListedReview, ListedState, RunFailures, RunFilter, RunQuery};
 use serde::Serialize;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// Shorter failures are what retries are for, so they do not fail a health check.
@@ -140,8 +140,8 @@ impl FailureCause {
 pub struct FailingRuns {
     /// See [`Operator::causes`].
     pub causes: Vec<FailureCause>,
-    /// The start time of each retrying run.
-    pub retrying: Vec<Timestamp>,
+    /// The retrying runs.
+    pub retrying: BTreeSet<RunId>,
 }
 
 impl Operator {
@@ -158,11 +158,11 @@ impl Operator {
         let query = RunQuery::from(RunFilter { saga, tenant, ..RunFilter::default() });
         let mut scan = self.client.failures.scan(query.in_states([ListedState::Retrying, State::Review.into()]));
         let mut causes = BTreeMap::new();
-        let mut retrying = Vec::new();
+        let mut retrying = BTreeSet::new();
         let mut reviews = None;
         while let Some((row, run)) = scan.next(&*self.client.store).await? {
             if row.state != State::Review {
-                retrying.push(row.created);
+                retrying.insert(row.run);
             }
             let saga = &row.definition.saga;
             let mut groups = BTreeMap::<_, Vec<_>>::new();

@@ -56,7 +56,7 @@ pub use hold_up::{HoldUp, RequestedRun, ScheduleView};
 pub use limits::LimitView;
 pub use lists::UndeliveredPlace;
 pub use messages::MessageDetails;
-pub use names::{RunNames, call_name};
+pub use names::{RunNames, call_name, started_by};
 pub use overview::{MAX_SHOWN_COUNT, Overview};
 pub(crate) use recovery::meaning_of_retry;
 pub use recovery::{RecoveryView, UnguardedRun};

@@ -40,6 +40,11 @@ pub fn call_name(step: &str, call: impl std::fmt::Display) -> String {
     format!("{step}#{call}")
 }
 
+/// Returns the run that has started the run with this key, as a child or as a detached run.
+pub fn started_by(key: &str) -> Option<RunId> {
+    Some(origin(key)?.0)
+}
+
 /// Splits a generated key, such as `<run ID>:3:shipment`, into the starting run, its call and the started saga.
 fn origin(key: &str) -> Option<(RunId, &str, &str)> {
     let (parent, rest) = key.split_once(':')?;
