@@ -116,7 +116,7 @@ async fn the_first_page_leads_from_each_cause_to_its_runs_and_its_batch() {
     assert_eq!(text(&browser, "#included td.what").await, "gateway");
 
     browser.open("/runs").await;
-    assert_eq!(text(&browser, ".counts b").await, "15|9|8|3|1|3|1|16");
+    assert_eq!(text(&browser, ".counts b").await, "15|9|3|3|1|16");
     browser.wait_for_text("basket/dinner#0").await;
     browser.wait_for_text("its child dinner is at quote\n503").await;
     browser.check_page("retrying-runs").await;

@@ -35,7 +35,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
         counted.filter.states = open_states();
     }
     let counts = context.operator.bounded_counts(counted.clone()).await?;
-    let retrying = context.operator.count_retrying(counted).await?.iter().map(|(_, count)| count).sum();
+    let retrying = context.operator.count_retrying(counted).await?;
     let operator = &context.operator;
     let all = || run_query.clone();
     let by_cursor = |run, limit| operator.query_runs_after(all(), run, limit);
@@ -57,7 +57,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
             }
         }
         (components::collapsible_filter(query, &filter::form(query)))
-        div #counts data-live { (states(&context, &counts, retrying, counts_ended)) (totals) }
+        div #counts data-live { (states(&context, &counts, &retrying, counts_ended)) (totals) }
         @if !runs.is_empty() {
             p.bulk {
                 a.button href=(related_url("/batches/new", query.first_page())) { "Apply an action to all matching runs\u{2026}" }
@@ -93,23 +93,43 @@ fn state_url(context: &RequestContext, state: Option<&str>) -> String {
     format!("{}{}", context.url("/runs"), context.query.first_page().with("state", state).query_string())
 }
 
-/// Renders the number of runs in each state that has any, as links.
-fn states(context: &RequestContext, counts: &[(ListedState, u64)], retrying: u64, counts_ended: bool) -> Markup {
+/// Renders the number of runs in each state that has any, as links. `retrying` has the retrying runs by their stored
+/// states, which count them too.
+fn states(
+    context: &RequestContext,
+    counts: &[(ListedState, u64)],
+    retrying: &[(State, u64)],
+    counts_ended: bool,
+) -> Markup {
     let count = |is_counted: &dyn Fn(ListedState) -> bool| display::run_count(counts, is_counted);
     let is_current = |state: Option<&str>| context.query.all("state").eq(state);
-    let chip = |state: Option<&str>, label: Markup, count: String| {
-        let is_retrying = state == Some(ListedState::Retrying.name());
-        let hint = if is_retrying { Some("Also counted as running, waiting or unwinding") } else { None };
-        html! { a href=(state_url(context, state)) title=[hint] aria-current=[components::aria_current(is_current(state))] .none[count == "0"] { (label) " " b { (count) } } }
+    let chip = |state: Option<&str>, label: Markup, count: String, retrying: u64| {
+        html! {
+            a href=(state_url(context, state)) aria-current=[components::aria_current(is_current(state))] .none[count == "0"] {
+                (label) " " b { (count) }
+                @if retrying > 0 { " " small { "including " (retrying) " retrying" } }
+            }
+        }
     };
+    let mut chips = Vec::new();
+    for state in ListedState::selectable() {
+        let (count, also_retrying) = if state == ListedState::Retrying {
+            (retrying.iter().map(|(_, count)| count).sum::<u64>().to_string(), 0)
+        } else {
+            let of_state = retrying.iter().find(|(stored, _)| state == ListedState::from(*stored));
+            (count(&|other| other == state), of_state.map_or(0, |(_, count)| *count))
+        };
+        // In an outage, all running runs are retrying. "running 146" beside "retrying 146" would read like 292 runs.
+        let has_runs_of_its_own = count != also_retrying.to_string();
+        if has_runs_of_its_own || is_current(Some(state.name())) {
+            chips.push(chip(Some(state.name()), display::state(state), count, also_retrying));
+        }
+    }
     html! {
         nav.counts aria-label="States" {
-            (chip(None, html! { "open" }, count(&|state| !state.is_terminal())))
-            @for state in ListedState::selectable() {
-                @let count = if state == ListedState::Retrying { retrying.to_string() } else { count(&|other| other == state) };
-                @if count != "0" || is_current(Some(state.name())) { (chip(Some(state.name()), display::state(state), count)) }
-            }
-            (chip(Some(ALL_STATES), html! { "all" }, if counts_ended { count(&|_| true) } else { String::new() }))
+            (chip(None, html! { "open" }, count(&|state| !state.is_terminal()), 0))
+            @for chip in chips { (chip) }
+            (chip(Some(ALL_STATES), html! { "all" }, if counts_ended { count(&|_| true) } else { String::new() }, 0))
         }
     }
 }
