@@ -22,6 +22,16 @@ pub(crate) fn age(at: Timestamp, now: Timestamp) -> Markup {
     html! { time datetime=(at) title=(at) { (saga_operator::text::age(now, at)) } }
 }
 
+/// Renders a past time for a column such as "Started": `just now` or `13 min ago`.
+pub(crate) fn ago(at: Timestamp, now: Timestamp) -> Markup {
+    let elapsed = now.since(at);
+    html! {
+        time datetime=(at) title=(at) {
+            @if elapsed.as_secs() == 0 { "just now" } @else { (saga_operator::text::duration(elapsed)) " ago" }
+        }
+    }
+}
+
 /// Renders a worker's name and the last characters of its instance ID, with the full ID as a tooltip.
 pub(crate) fn worker_label(id: &str) -> Markup {
     let short = match id.rsplit_once('/') {

@@ -81,6 +81,7 @@ async fn an_outage_of_two_minutes_is_an_event_even_after_it_has_ended() {
     assert_eq!(page.matches(" ago: 1 retrying<").count(), 12, "each meal has its own bar: {page}");
     let list = get(&app, "anna operator", "/runs").await.text;
     assert!(list.contains("state=retrying") && !list.contains("state=running"), "no run counts twice: {list}");
+    assert!(list.contains(">2 min ago</time>"), "{list}");
     let page = order_for_two_minutes(false).await;
     assert!(!page.contains(" retrying</title>") && page.contains("36 runs started in the last hour, and 36 completed"));
     assert!(page.contains(" ago: 12 open<"), "{page}");

@@ -102,7 +102,7 @@ fn row(context: &RequestContext, recorded: &Recorded, now: Timestamp) -> Markup 
     let action = action.unwrap_or_else(|| display::plain(&record.action));
     html! {
         tr data-row {
-            td.age { (display::age(recorded.at, now)) }
+            td.age { (display::ago(recorded.at, now)) }
             td title=(record.actor.id) { (record.actor.name) small { " " (record.role) } }
             td.what title=(action) { (action) @if let Some(saga) = &record.saga { small { " " (saga) } } }
             td.long title=(record.why) { (record.why) }
@@ -128,7 +128,7 @@ pub(crate) fn compact_list(records: &[&Recorded], now: Timestamp) -> Markup {
                 b title=(record.actor.id) { (record.actor.name) } ": " (saga_operator::text::audit_action(record)) " "
                 @if !record.why.is_empty() { (components::quote(&record.why)) " " }
                 @if let Some(reason) = &recorded.refused { span.state.review { "refused" } " " small { (display::message(reason)) " " } }
-                small { (display::age(recorded.at, now)) " ago" }
+                small { (display::ago(recorded.at, now)) }
             }
         } }
     }

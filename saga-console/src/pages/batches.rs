@@ -58,7 +58,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
                     } }
                     tbody { @for (batch, badge) in batches.iter().zip(badges) {
                         tr data-row {
-                            td.age data-label="Started" { (display::age(batch.at, now)) }
+                            td.age data-label="Started" { (display::ago(batch.at, now)) }
                             td.what { a href=(context.url(format_args!("/batches/{}", batch.frozen.batch))) { (title(batch)) } }
                             td data-label="By" { (batch.by) }
                             td.long title=(batch.why) { (batch.why) }
@@ -422,9 +422,9 @@ async fn batch_page(context: &RequestContext, batch: Uuid, form_error: Option<Fo
                 div { dt { "Accepted" } dd { (row.done) } }
                 div { dt { "Refused actions" } dd { (row.refused) } }
                 div { dt { "Remaining" } dd { (left) } }
-                div { dt { "By" } dd { (row.by) ", " (display::age(row.at, now)) " ago" } }
+                div { dt { "By" } dd { (row.by) ", " (display::ago(row.at, now)) } }
                 div { dt { "Reason" } dd { (row.why) } }
-                @if let Some((by, at)) = &row.stopped { div { dt { "Stopped" } dd { "by " (by) ", " (display::age(*at, now)) " ago" } } }
+                @if let Some((by, at)) = &row.stopped { div { dt { "Stopped" } dd { "by " (by) ", " (display::ago(*at, now)) } } }
             }
             @if left > 0 || is_running && row.stopped.is_none() {
                 div.buttons {

@@ -50,7 +50,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
             h2 { (breaker.name) }
             (status(context, breaker))
             @if let Some(reason) = &breaker.reason { div.notice { "Reason: " (components::quote(reason)) } }
-            @if let Some(at) = breaker.last_probe { p { "The last probe was sent " (display::age(at, now)) " ago." } }
+            @if let Some(at) = breaker.last_probe { p { "The last probe was sent " (display::ago(at, now)) "." } }
             @let waiting = Vec::from_iter(failing.iter().filter(|cause| cause.breaker.as_ref() == Some(&breaker.name)).cloned());
             @if !waiting.is_empty() { (causes::table(context, &waiting, None, now)) }
             (form(context, breaker, true, submitted))

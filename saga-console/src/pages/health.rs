@@ -107,7 +107,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
             table.lines {
                 thead { tr { th { "Since" } th { "Run" } th { "Reason" } th { "Cause" } th { "Owner" } } }
                 tbody { @for run in &quarantined { tr data-row {
-                    td.age data-label="Since" { @if let Some(since) = run.since { (display::age(since, now)) } }
+                    td.age data-label="Since" { @if let Some(since) = run.since { (display::ago(since, now)) } }
                     td.what {
                         @if run.since.is_some() {
                             a href=(context.url(format_args!("/runs/{}/reviews/{QUARANTINE_REVIEW}", run.run))) { code { (run.run) } }

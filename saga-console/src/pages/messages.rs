@@ -65,7 +65,7 @@ fn row(context: &RequestContext, details: &MessageDetails, plans: &(FormPlan, Fo
     let message = &details.row;
     html! {
         tr data-row {
-            td.age data-label="Written" { (display::age(message.written, now)) }
+            td.age data-label="Written" { (display::ago(message.written, now)) }
             td.what title=(message.message) { (message.topic) }
             td.wrap data-label="Message key" { (message.key) }
             td.run data-label="Run" {

@@ -59,7 +59,7 @@ fn warnings(context: &RequestContext, page: &RunPage, restarts: &[Restart], now:
     let state = page.status.state;
     html! {
         @for Restart { run, by, at, .. } in restarts {
-            p.notice.warn { b { (by) } " started it again " (display::age(*at, now)) " ago, as " a href=(context.run_url(*run)) { "run " (run) } "." }
+            p.notice.warn { b { (by) } " started it again " (display::ago(*at, now)) ", as " a href=(context.run_url(*run)) { "run " (run) } "." }
         }
         @if state == State::Completed { p.notice.warn { "This run completed. A new run will repeat its effects." } }
         @if !state.is_terminal() { p.notice.warn { "This run has not ended, and will continue alongside the new one." } }

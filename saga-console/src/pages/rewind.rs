@@ -110,7 +110,7 @@ fn preview_form(
             }
             p { "The run then continues with " b { (preview.step) } "." }
             @if let Some(proposal) = &preview.proposed {
-                div.proposal { b { (proposal.by) } " proposed this " (display::age(proposal.at, now)) " ago: " (components::quote(&proposal.why)) }
+                div.proposal { b { (proposal.by) } " proposed this " (display::ago(proposal.at, now)) ": " (components::quote(&proposal.why)) }
             }
             @match &plan.refusal {
                 Some(refusal) if preview.two_people => (approval_refusal(refusal)),

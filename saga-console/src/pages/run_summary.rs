@@ -56,8 +56,8 @@ pub(crate) async fn overview(
         @else if !button.0.is_empty() { p.why { span { "A person is needed." } (button) } }
         @if let Some(broken) = &page.broken { p.notice.bad { "The journal is damaged or does not match the code. This page shows what can be read. " (display::message(broken)) } }
         dl.facts.across {
-            div { dt { "Started" } dd { (display::time(status.created)) ", " (display::age(status.created, now)) " ago" } }
-            div { dt { "Updated" } dd { (display::age(status.updated, now)) " ago" } }
+            div { dt { "Started" } dd { (display::time(status.created)) ", " (display::ago(status.created, now)) } }
+            div { dt { "Updated" } dd { (display::ago(status.updated, now)) } }
             @if !totals.is_empty() { div { dt { "Amounts" } dd { (amounts::nonzero_sums(totals)) } } }
             @if !in_children.is_empty() { div { dt { "Amounts of child runs" } dd { (amounts::nonzero_sums(in_children)) } } }
             @if let Some(step) = &status.step { div { dt { "At step" } dd { (step) } } }
@@ -99,7 +99,7 @@ pub(crate) fn review_table(context: &RequestContext, page: &RunPage, now: Timest
         table.lines {
             thead { tr { th { "Opened" } th { "Review" } th { "Owner" } th { "State" } } }
             tbody { @for (review, message) in page.questions.iter().zip(messages) { tr data-row {
-                td.age data-label="Opened" { (display::age(review.opened, now)) " ago" }
+                td.age data-label="Opened" { (display::ago(review.opened, now)) }
                 td.what {
                     a href=(context.review_url(review.run, review.review)) { (reviews::title(review)) }
                     @if let Some(message) = message { div { small.value { (display::message(message)) } } }

@@ -182,7 +182,7 @@ fn cells(
     };
     let reason = child_error.or_else(|| stall_or_error(run)).map(|reason| status_first(&reason));
     html! {
-        td.age data-label="Started" { (display::age(run.created, now)) }
+        td.age data-label="Started" { (display::ago(run.created, now)) }
         td.what.folded { a href=(context.run_url(run.run)) title=(name) { (name) } }
         td.saga {
             (run.saga) small { " v" (run.version) }
@@ -194,7 +194,7 @@ fn cells(
             @if let Some(stall) = stall { (stall.render()) }
             @else if let Some(error) = &reason { span.two-lines { (display::message(error)) } }
         }
-        td.age data-label="Updated" { (display::age(run.updated, now)) }
+        td.age data-label="Updated" { (display::ago(run.updated, now)) }
     }
 }
 

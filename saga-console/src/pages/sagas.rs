@@ -93,7 +93,7 @@ async fn page(context: &RequestContext, saga: &str, version: u32, form_error: Op
         (components::action_link(context, &OperatorAction::Start(NewStart::new(saga, "")), &start_url, "Start a run", "With an input that you enter"))
         section #pause-controls data-live {
             @if let Some(paused) = paused {
-                p.notice.warn { "Paused by " (paused.by) " " (display::age(paused.at, now)) " ago: " (paused.why) ". Workers do not claim its runs." }
+                p.notice.warn { "Paused by " (paused.by) " " (display::ago(paused.at, now)) ": " (paused.why) ". Workers do not claim its runs." }
             }
             (pause_form(context, saga, version, paused.is_some(), plan, form_error.as_ref()))
         }

@@ -85,7 +85,7 @@ fn row(context: &RequestContext, details: &RunDetails, run_name: &str, step: &St
                     details { summary { (step.tries.len()) " attempts" } (attempts) }
                 } @else { (attempts) }
                 @if let Some(progress) = details.progress.get(&view.call) {
-                    div { "Progress: " span.value { (progress.text) } small { " " (display::age(progress.at, now)) " ago" } }
+                    div { "Progress: " span.value { (progress.text) } small { " " (display::ago(progress.at, now)) } }
                 }
             }
             td.values {
