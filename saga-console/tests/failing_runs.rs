@@ -60,6 +60,11 @@ async fn an_operator_reads_a_failing_order_and_pastes_the_refunds_id() {
     browser.wait_for_text("its child shipment is in review\n503 Service Unavailable").await;
     click_live(&browser, ".why .primary").await;
     browser.wait_for_text("Reviews / shipment order-2/shipment#4").await;
+
+    browser.open("/batches/new?do=retry").await;
+    assert!(!browser.is_visible("[name=to]").await, "only an escalation has a new owner");
+    browser.click("option[value=escalate]").await;
+    assert!(browser.is_visible("[name=to]").await);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -92,3 +92,20 @@ async fn the_formats_of_the_command_are_accepted_and_kept_in_the_form() {
         assert!(response.status == StatusCode::OK && response.text.contains(field), "{query}: {}", response.status);
     }
 }
+
+#[tokio::test]
+async fn a_batch_for_one_run_asks_only_for_what_applies() {
+    let shop = shop().await;
+    shop.dinner_in_review("first").await;
+    let preview = async |action: &str| get(&shop.app, "adam admin", &format!("/batches/new?{action}")).await;
+    assert!(preview("do=abandon").await.text.contains("Type <b>abandon 1</b>"));
+
+    let one = preview("do=retry").await;
+    for needless in ["to confirm", "Rate limit", "A run in backoff"] {
+        assert!(!one.text.contains(needless), "{needless}: {}", one.text);
+    }
+    shop.dinner_in_review("second").await;
+    assert!(preview("do=retry").await.text.contains("Type <b>retry 2</b>"));
+    let form = [("list", &*one.hidden("list")), ("why", "the bank is back")];
+    post(&shop.app, "adam admin", "/batches?do=retry", &form).await.location();
+}

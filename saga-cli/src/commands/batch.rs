@@ -176,7 +176,7 @@ async fn describe_preview(operator: &Operator, preview: &BatchPreview) -> Result
     if preview.proposals > 0 {
         lines.push(format!("A second person must approve {}.", run_count(preview.proposals)));
     }
-    lines.extend(batch_caveat(&preview.operation).map(str::to_owned));
+    lines.extend(batch_caveat(preview).map(str::to_owned));
     lines.push(format!("For example:\n  {}", examples.join("\n  ")));
     let group = |RunGroup { description, runs, .. }: &RunGroup| {
         let sample = &runs[..runs.len().min(SAMPLE)];

@@ -121,7 +121,7 @@ async fn confirm(browser: &Browser, total: &str, confirmation: &str) {
     browser.check_page(&format!("preview-{}", confirmation.replace(' ', "-"))).await;
     browser.write("[name=why]", "The bank is back, and has none of these").await;
     browser.write("[name=confirm]", confirmation).await;
-    browser.run("document.querySelector('[name=rate]').value = '100'").await;
+    browser.run("for (const rate of document.querySelectorAll('[name=rate]')) rate.value = '100'").await;
     browser.click("button.danger").await;
 }
 

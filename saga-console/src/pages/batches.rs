@@ -177,7 +177,8 @@ fn action_form(query: &Fields) -> Markup {
                 input type="hidden" name=(name) value=(text);
             }
             (components::select(query, "do", "Action", "choose", CHOICES))
-            (components::text_field(query, "to", "New owner (to escalate)"))
+            // The stylesheet shows this field only while the action is to escalate.
+            div.new-owner { (components::text_field(query, "to", "New owner")) }
             button type="submit" { "Preview" }
         }
     }
@@ -276,13 +277,15 @@ async fn preview_section(
                 form.sheet method="post" action={ (context.url("/batches")) (context.query.query_string()) } {
                     (components::form_key())
                     input type="hidden" name="list" value=(list.id);
-                    @if let Some(caveat) = batch_caveat(&preview.operation) { p { (caveat) } }
+                    @if let Some(caveat) = batch_caveat(preview) { p { (caveat) } }
                     p { "The batch applies to exactly the " (run_count(count)) " below. Runs that start later are not included." }
                     (components::reason_field("Reason (recorded for each run)", true, submitted("why")))
-                    label { span { "Rate limit" } select name="rate" {
-                        option value="1" { "1 per second" } option value="10" selected { "10 per second" } option value="100" { "100 per second" }
-                    } }
-                    (components::confirmation_field(&format!("{name} {count}")))
+                    @if count > 1 {
+                        label { span { "Rate limit" } select name="rate" {
+                            option value="1" { "1 per second" } option value="10" selected { "10 per second" } option value="100" { "100 per second" }
+                        } }
+                    }
+                    @if let Some(confirmation) = confirmation(preview) { (components::confirmation_field(&confirmation)) }
                     button.danger type="submit" { (name) " " (run_count(count)) }
                 }
             }
@@ -299,6 +302,16 @@ async fn preview_section(
         }
     };
     Ok(((count, preview.skipped_runs()), markup))
+}
+
+/// Returns the text that the user must type, such as `retry 40`. Retrying, looking up or escalating one run needs none,
+/// as on the run's own pages.
+fn confirmation(preview: &BatchPreview) -> Option<String> {
+    let name = preview.operation.name();
+    match (&preview.operation, preview.items.len()) {
+        (BatchOperation::Retry | BatchOperation::Verify | BatchOperation::Escalate { .. }, 1) => None,
+        (_, count) => Some(format!("{name} {count}")),
+    }
 }
 
 /// Renders the total, and the included and the skipped runs by group.
@@ -358,8 +371,9 @@ pub(crate) async fn create(context: RequestContext, form: Fields) -> PageResult 
         let expired = FormError::invalid("Nothing was done: the preview has expired. Check the new one below.", form);
         return preview_page(&context, Some(expired)).await;
     };
-    let confirmation = format!("{} {}", list.preview.operation.name(), list.preview.items.len());
-    if !is_confirmed(&form, &confirmation) {
+    if let Some(confirmation) = confirmation(&list.preview)
+        && !is_confirmed(&form, &confirmation)
+    {
         let form_error = FormError::unconfirmed(&confirmation, form);
         return preview_page(&context, Some(form_error)).await;
     }

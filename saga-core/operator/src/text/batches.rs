@@ -48,9 +48,12 @@ pub fn outcome_details(item: &ItemOutcome) -> Option<String> {
 }
 
 /// Returns what a person must know before confirming a batch.
-pub fn batch_caveat(operation: &BatchOperation) -> Option<&'static str> {
-    Some(match operation {
-        BatchOperation::Retry => "A run in backoff makes its next attempt now. If that fails, it counts as usual.",
+pub fn batch_caveat(preview: &BatchPreview) -> Option<&'static str> {
+    let has_run_without_review = preview.items.iter().any(|(_, review)| review.is_none());
+    Some(match preview.operation {
+        BatchOperation::Retry if has_run_without_review => {
+            "A run in backoff makes its next attempt now. If that fails, it counts as usual."
+        }
         BatchOperation::MarkApplied => "Confirm with the remote service that all of these effects exist.",
         BatchOperation::MarkUndone => "Confirm with the remote service that none of these effects remains.",
         BatchOperation::MarkNotApplied => {
