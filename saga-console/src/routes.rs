@@ -5,7 +5,7 @@ use crate::duplicate_forms::deduplicate;
 use crate::pages::breakers;
 use crate::pages::{
     amounts, audit, batches, download, failures, health, messages, overview, restart, review, review_actions, reviews,
-    rewind, rights, run, run_actions, runs, sagas, schedules, search, signal, start,
+    rewind, rights, run, run_actions, runbooks, runs, sagas, schedules, search, signal, start,
 };
 use crate::state::{Colleagues, ConsoleState, Logout};
 use crate::submissions::Submissions;
@@ -111,6 +111,7 @@ impl Console {
             .route("/health", get(health::show))
             .route("/purge", post(health::purge))
             .route("/rights", get(rights::show))
+            .route("/runbooks", get(runbooks::show))
             .fallback(middleware::not_found)
             .layer(from_fn(deduplicate))
             .layer(from_fn_with_state(self.0.clone(), middleware::authenticate))

@@ -30,6 +30,7 @@ mod provider;
 mod redaction;
 mod reviews;
 mod run_page;
+mod runbooks;
 mod safety;
 mod scene;
 mod schedules;

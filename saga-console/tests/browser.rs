@@ -50,6 +50,7 @@ async fn an_operator_can_use_every_page_in_a_browser() {
         ("saga", "/sagas/dinner/1".to_owned()),
         ("health", "/health".to_owned()),
         ("record", "/audit".to_owned()),
+        ("runbooks", "/runbooks".to_owned()),
         ("rights", "/rights".to_owned()),
         ("restart", format!("/runs/{}/restart", scene.undone)),
         ("answer", path(&scene.parties.asking, "")),

@@ -2,7 +2,7 @@
 //!
 //! A batch contains exactly the runs of its preview. The operator API ensures that each run is handled once.
 
-use super::{batch_outcomes, filter};
+use super::{batch_outcomes, filter, runbooks};
 use crate::batch_state::SavedPreview;
 use crate::components::{self, FormError, is_confirmed};
 use crate::context::RequestContext;
@@ -48,6 +48,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
         div.title {
             h1 { "Batches" }
             p { "A batch applies one action to many runs. To start one, filter the " a href=(context.url("/runs")) { "list of runs" } ", or select runs in it." }
+            (runbooks::BATCH.link(&context))
         }
         section #batches data-live {
             @if batches.is_empty() { p.empty { "There are no batches." } }
@@ -221,6 +222,7 @@ async fn preview_page(context: &RequestContext, form_error: Option<FormError>) -
                 @else if conditions.is_empty() { "For " b { "all " (which) } "." }
                 @else { "For " (which) " with: " b { (conditions.join(", ")) } }
             }
+            (runbooks::BATCH.link(context))
         }
         (components::form_error(form_error.as_ref()))
         @if let Some((included, skipped @ 1..)) = counts { p.notice { "Of " (run_count(included + skipped)) ", the batch includes " (included) " and " a href="#skipped" { "skips " (skipped) } "." } }

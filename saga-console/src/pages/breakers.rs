@@ -1,6 +1,6 @@
 //! The circuit breakers, and the forms for their maintenance windows.
 
-use super::causes;
+use super::{causes, runbooks};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::display;
@@ -42,7 +42,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
     let is_any_open = breakers.iter().any(|breaker| breaker.state != BreakerState::Closed);
     let failing = if is_any_open { context.operator.causes(None, None).await? } else { Vec::new() };
     let content = html! {
-        div.title { h1 { "Circuit breakers" } }
+        div.title { h1 { "Circuit breakers" } (runbooks::OUTAGE.link(context)) }
         (components::form_error(form_error.as_ref()))
         @if breakers.is_empty() { p.empty { "No worker has a circuit breaker." } }
         @for breaker in &breakers { section {

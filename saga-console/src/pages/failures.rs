@@ -3,9 +3,9 @@
 //! A run counts as failed if it is retrying, in review, quarantined or unwinding, or has ended without completing.
 //! Runs are grouped by start time, so that each bar corresponds to a filter of the run list.
 
-use super::causes;
 use super::chart::{Column, stacked_bars};
 use super::filter::{self, ALL_STATES};
+use super::{causes, runbooks};
 use crate::context::RequestContext;
 use crate::error::{PageError, PageResult};
 use crate::query::Query;
@@ -80,7 +80,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
     let causes = context.operator.causes(run_query.filter.saga, tenant.clone()).await?;
     let content = html! {
         p.crumbs { a href={ (context.url("/runs")) (query.with("by", None).query_string()) } { "Runs" } }
-        div.title { h1 { (TITLE) } p { "By start time, in " (query.get("zone").unwrap_or("UTC")) "." } }
+        div.title { h1 { (TITLE) } p { "By start time, in " (query.get("zone").unwrap_or("UTC")) "." } (runbooks::OUTAGE.link(&context)) }
         (components::collapsible_filter(query, &filter::form(query)))
         nav.counts aria-label="Period" {
             a href=(by("hour")) aria-current=[components::aria_current(!daily)] { "24 hours" }

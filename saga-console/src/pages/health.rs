@@ -1,6 +1,6 @@
 //! The health page: warnings, workers, quarantined runs, and the form that purges old runs.
 
-use super::{causes, reviews, runs};
+use super::{causes, reviews, runbooks, runs};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::display;
@@ -59,6 +59,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
             nav.more-links aria-label="More figures" {
                 a href=(context.url("/failures")) data-zone { "Failures over time" }
                 @if has_amounts { a href=(context.url("/amounts")) { "Amounts" } }
+                (runbooks::QUARANTINE.link(context))
             }
         }
         (components::form_error(form_error.as_ref()))

@@ -1,5 +1,6 @@
 //! Outbox messages that could not be delivered, with forms to retry or skip them.
 
+use super::runbooks;
 use crate::components::{self, FormError};
 use crate::context::{FormPlan, RequestContext};
 use crate::display;
@@ -36,6 +37,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
         div.title {
             h1 { "Messages" }
             p { "Outbox messages that a relay could not deliver." }
+            (runbooks::MESSAGE.link(context))
         }
         (components::form_error(form_error.as_ref()))
         section #messages data-live {

@@ -30,6 +30,7 @@ pub(crate) mod rights;
 pub(crate) mod run;
 pub(crate) mod run_actions;
 mod run_summary;
+pub(crate) mod runbooks;
 pub(crate) mod runs;
 pub(crate) mod sagas;
 pub(crate) mod schedules;

@@ -1,6 +1,6 @@
 //! The console's home page: what is failing, what waits for a person, and the recent throughput.
 
-use super::{breakers, causes, recovery, reviews, throughput};
+use super::{breakers, causes, recovery, reviews, runbooks, throughput};
 use crate::context::RequestContext;
 use crate::error::PageResult;
 use crate::layout;
@@ -39,6 +39,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
             nav.more-links aria-label="More figures" {
                 a href=(context.url("/failures")) data-zone { "Failures over time" }
                 @if !breakers.is_empty() { a href=(context.url("/breakers")) { "Circuit breakers" } }
+                (runbooks::OUTAGE.link(&context))
             }
         }
         section #figures data-live {

@@ -1,7 +1,7 @@
 //! The page of one run: its state, steps, actions, audit records and journal.
 
 use super::undo_preview::UndoPreview;
-use super::{diagram, rewind, run_summary, steps, timeline};
+use super::{diagram, rewind, run_summary, runbooks, steps, timeline};
 use crate::components::{self, FormError, action_link, disabled_action};
 use crate::context::{FormPlan, RequestContext};
 use crate::display;
@@ -61,6 +61,7 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
             h1 { (name) }
             div #state data-live[is_open] { (display::run_state(status))
                 @if is_paused && status.listed_state() != ListedState::Paused { " " (display::state(ListedState::Paused)) } }
+            @if is_open { (runbooks::STALLED_RUN.link(context)) }
         }
         (components::form_error(form_error.as_ref()))
         div #status data-live[is_open] {

@@ -1,5 +1,6 @@
 //! The schedule pages. A backfill starts only after the user has confirmed the number of scheduled times in its period.
 
+use super::runbooks;
 use crate::components::{self, FormError, PAGE_SIZE};
 use crate::context::RequestContext;
 use crate::display;
@@ -32,7 +33,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
         views.push(context.operator.schedule_view(schedule.clone()).await?);
     }
     let content = html! {
-        div.title { h1 { "Schedules" } p { "Schedules start runs at set times. Times are shown in each schedule's time zone." } }
+        div.title { h1 { "Schedules" } p { "Schedules start runs at set times. Times are shown in each schedule's time zone." } (runbooks::SCHEDULE.link(&context)) }
         section #schedules data-live {
             @if schedules.is_empty() {
                 p.empty { "There are no schedules. A program declares one with " code { "client.schedule(..)" } "." }
@@ -145,7 +146,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
     };
     let any_backfill = ScheduleAction::Backfill { from: Timestamp(0), to: Timestamp(0) };
     let content = html! {
-        div.title { h1 { (schedule.name) } }
+        div.title { h1 { (schedule.name) } (runbooks::SCHEDULE.link(context)) }
         (components::form_error(form_error.as_ref()))
         div #status data-live { (requested) p.why { (state(context, &view)) } (facts(context, schedule)) }
         section {

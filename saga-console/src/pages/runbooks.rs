@@ -1,0 +1,126 @@
+//! Short runbooks, and the links to them.
+//!
+//! They are part of the console, so that they match its version and need no other server during an incident. Each
+//! names the page of the book that has the details.
+
+use crate::context::RequestContext;
+use crate::{display, layout};
+use maud::{Markup, html};
+
+/// The steps for one kind of trouble.
+pub(crate) struct Runbook {
+    /// The fragment of its URL.
+    id: &'static str,
+    title: &'static str,
+    /// The console's page to start from, as a path and a name.
+    start: (&'static str, &'static str),
+    steps: &'static [&'static str],
+    /// The title of the book's page.
+    book_page: &'static str,
+}
+
+pub(crate) const OUTAGE: Runbook = Runbook {
+    id: "outage",
+    title: "A provider is down",
+    start: ("/", "the overview"),
+    steps: &[
+        "Read the error of each cause. An outage ends without you, but a rejected API key does not.",
+        "Leave retrying runs alone. They continue when the provider is back, also if they wait at a circuit breaker.",
+        "If one run cannot wait, take it over on its page. Do its work by hand only once its review is open.",
+        "When the provider is back, use the button of each cause that remains. Before you mark a step as not applied, \
+         confirm with the provider that it has no such effect: a 503 does not prove that.",
+        "Check that no step is failing, and compare the provider's records with the runs that you have decided.",
+    ],
+    book_page: "A provider is down",
+};
+
+pub(crate) const STALLED_RUN: Runbook = Runbook {
+    id: "stalled-run",
+    title: "A run is not moving",
+    start: ("/runs", "the list of runs"),
+    steps: &[
+        "Open the run. The top of its page says why it is not moving.",
+        "If it or a child is in review, follow the button, and decide the review.",
+        "If it waits for a signal, find out why the sender has not sent it. You can send it from the run's page.",
+        "If it is paused, read the reason, and resume it when that no longer applies.",
+        "If no worker has its saga version, start one. After a worker's crash, another takes over without you.",
+        "If it waits for a `once` or an `exclusive` key, look at the run that holds the key.",
+    ],
+    book_page: "Stalled runs",
+};
+
+pub(crate) const BATCH: Runbook = Runbook {
+    id: "batch",
+    title: "Many runs need the same action",
+    start: ("/runs", "the list of runs"),
+    steps: &[
+        "Filter the runs by saga, step and error code. A search for text also matches keys.",
+        "Choose the action. Check the included runs, the skipped runs and the total amount in the preview.",
+        "A mark states a fact about every run. Confirm it with the provider for all of them first.",
+        "Start the batch, and read the outcomes on its page. You can stop and resume it: no run is handled twice.",
+    ],
+    book_page: "Batches",
+};
+
+pub(crate) const QUARANTINE: Runbook = Runbook {
+    id: "quarantine",
+    title: "No worker can continue a run",
+    start: ("/health", "the health page"),
+    steps: &[
+        "If no worker has the run's saga version, start one that does. The run then continues.",
+        "If its journal does not match the code, deploy code that can replay it. The engine tries again by itself.",
+        "If the run keeps crashing its worker, fix the cause, and retry the run from its review.",
+        "As a last resort, abandon the run. Its review lists the effects that you must then settle by hand.",
+    ],
+    book_page: "Quarantined runs",
+};
+
+pub(crate) const SCHEDULE: Runbook = Runbook {
+    id: "schedule",
+    title: "A schedule is held up",
+    start: ("/schedules", "the list of schedules"),
+    steps: &[
+        "Open the schedule. Its status names the cause.",
+        "If an open run holds it up, decide that run's review, or resume the run.",
+        "If its saga is paused, resume the saga. If no worker has the saga, start one.",
+    ],
+    book_page: "Managing schedules",
+};
+
+pub(crate) const MESSAGE: Runbook = Runbook {
+    id: "message",
+    title: "A message is not delivered",
+    start: ("/messages", "the list of messages"),
+    steps: &[
+        "Read the message's error. A relay keeps trying, unless the message is a dead letter.",
+        "For a dead letter, fix the cause, and retry it. By default, later messages with its key wait until then.",
+        "Skip it only if the receiver can handle those later messages without it.",
+    ],
+    book_page: "The outbox",
+};
+
+const ALL: [&Runbook; 6] = [&OUTAGE, &STALLED_RUN, &BATCH, &QUARANTINE, &SCHEDULE, &MESSAGE];
+
+impl Runbook {
+    /// Renders the link to this runbook.
+    pub(crate) fn link(&self, context: &RequestContext) -> Markup {
+        html! { a.runbook href={ (context.url("/runbooks")) "#" (self.id) } title=(self.title) { "Runbook" } }
+    }
+}
+
+pub(crate) async fn show(context: RequestContext) -> Markup {
+    let content = html! {
+        div.title { h1 { "Runbooks" } p { "The first steps for each kind of trouble." } }
+        @for runbook in ALL {
+            @let (path, name) = runbook.start;
+            // A console that is mounted with `nest` is not served with a trailing slash.
+            @let url = if path == "/" && !context.base_path.is_empty() { context.url("") } else { context.url(path) };
+            section.sheet.runbook-steps id=(runbook.id) {
+                h2 { (runbook.title) }
+                ol { @for step in runbook.steps { li { (display::message(step)) } } }
+                p.hint { "Start on " a href=(url) { (name) } ". The typed-sagas book has the details in " cite { (runbook.book_page) } "." }
+            }
+        }
+    };
+    layout::page(&context, "Runbooks", &content)
+}
