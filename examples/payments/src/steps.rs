@@ -19,6 +19,8 @@ pub(crate) const TIMEOUT: Duration = seconds(30);
     idempotent(key),
     provisional,
     once(payments_order = order_id),
+    amount(value = cents, currency = "EUR"),
+    link = "https://dashboard.pay.example/payments?key={key}",
     timeout = TIMEOUT
 )]
 pub async fn authorize(cx: &StepCx<Payments>, order_id: &str, card: &str, cents: i64) -> Result<Payment, PaymentError> {
@@ -39,7 +41,14 @@ async fn find_hold(cx: &StepCx<Payments>) -> Result<CheckResult<Payment>, Paymen
 }
 
 /// Takes the money that is on hold. Capturing a payment again changes nothing.
-#[step(name = "payments.capture", irreversible, verifiable(check = find_capture), idempotent, timeout = TIMEOUT)]
+#[step(
+    name = "payments.capture",
+    irreversible,
+    verifiable(check = find_capture),
+    idempotent,
+    amount(value = hold.cents.unwrap_or(0), currency = "EUR"), // release 1.0 did not record the amount of a hold
+    timeout = TIMEOUT
+)]
 pub async fn capture(cx: &StepCx<Payments>, hold: Done<authorize>) -> Result<Payment, PaymentError> {
     Ok(cx.env().0.post(format!("/payments/{}/capture", segment(&hold.id))).send(cx).await?.json()?)
 }
@@ -54,7 +63,16 @@ async fn find_capture(cx: &StepCx<Payments>, hold: Done<authorize>) -> Result<Ch
 
 // ANCHOR: refund
 /// Returns a part of a captured payment. We owe this money, so a refusal opens a review.
-#[step(name = "payments.refund", irreversible, idempotent(key), retriable, requires(capture), timeout = TIMEOUT)]
+#[step(
+    name = "payments.refund",
+    irreversible,
+    idempotent(key),
+    retriable,
+    requires(capture),
+    amount(value = cents, currency = "EUR"),
+    link = "https://dashboard.pay.example/refunds?key={key}",
+    timeout = TIMEOUT
+)]
 pub async fn refund(cx: &StepCx<Payments>, payment: &Payment, cents: i64) -> Result<(), PaymentError> {
     cx.env().0.post("/refunds").json(&json!({ "payment_id": payment.id, "cents": cents })).send(cx).await?;
     Ok(())

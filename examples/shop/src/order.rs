@@ -15,12 +15,20 @@ pub struct Parcel {
     pub cents: i64,
 }
 
+fn total(parcels: &[Parcel]) -> i64 {
+    parcels.iter().map(|parcel| parcel.cents).sum()
+}
+
 // ANCHOR: saga
 /// Fulfils an order. A parcel that cannot be shipped is refunded.
-#[saga(version = 1, owner = "payments", after_undo = |_reason, error| close_order(id, error))]
+#[saga(
+    version = 1,
+    owner = "payments",
+    labels(order_id: String = id, cents: i64 = total(&parcels)),
+    after_undo = |_reason, error| close_order(id, error)
+)]
 pub async fn order(cx: &mut Saga, id: String, card: String, parcels: Vec<Parcel>) -> Result<OrderStatus, OrderError> {
-    let total = parcels.iter().map(|parcel| parcel.cents).sum();
-    let hold = authorize(cx, &id, &card, total).await?;
+    let hold = authorize(cx, &id, &card, total(&parcels)).await?;
     match signal::<FraudCheck>(cx).within(hours(24)).await {
         Some(FraudCheck { passed: true }) => {}
         Some(FraudCheck { passed: false }) => return Err(OrderError::Fraud),
@@ -77,7 +85,7 @@ impl From<StepError<PaymentError>> for OrderError {
 
 // ANCHOR: close
 /// Records why an order was undone. `error` is `None` if the customer or an operator stopped the order.
-#[saga(version = 1, owner = "payments")]
+#[saga(version = 1, owner = "payments", labels(order_id: String = id))]
 pub async fn close_order(cx: &mut Saga, id: String, error: Option<OrderError>) -> Result<(), PlainFailure> {
     let status = match error {
         Some(OrderError::PaymentRefused(_) | OrderError::Fraud) => OrderStatus::Declined,

@@ -30,7 +30,7 @@ pub struct Label {
 
 // ANCHOR: shipment
 /// Ships one item. If the carrier refuses the parcel, its label is cancelled.
-#[saga(version = 1, owner = "warehouse")]
+#[saga(version = 1, owner = "warehouse", labels(order_id: String = order_id, item: String = item))]
 pub async fn shipment(cx: &mut Saga, order_id: String, item: String) -> Result<Label, StepError<HttpFailure>> {
     let label = buy_label(cx, &order_id, &item).await?;
     Ok(dispatch(cx, label).await?.into_inner())
@@ -46,6 +46,7 @@ pub(crate) const CARRIER: Breaker = Breaker::named("carrier");
     verifiable(check = find_label, detects_undo),
     provisional,
     idempotent(key),
+    link = "https://portal.carrier.example/labels?key={key}",
     breaker = CARRIER
 )]
 pub async fn buy_label(cx: &StepCx<Carrier>, order_id: &str, item: &str) -> Result<Label, HttpFailure> {

@@ -180,6 +180,26 @@ async fn the_mounted_console_requires_a_login_and_stays_under_its_path() {
 }
 
 #[tokio::test]
+async fn the_console_shows_an_orders_money_and_links_and_finds_its_runs() {
+    let outside = Surroundings::start().await;
+    let shop = Shop::start(&mut outside.command());
+    let login = send(shop.post("/admin/login").body(format!("token={}", outside.console_token))).await;
+    let cookie = login.headers()["set-cookie"].to_str().unwrap().split(';').next().unwrap();
+    let page = async |path: &str| send(shop.get(path).header("cookie", cookie)).await.text().await.unwrap();
+    shop.place("a", "visa", &["book", "piano"]).await;
+    shop.fraud_check(WEBHOOK_SECRET, "a", true).await;
+    shop.wait_for("a", "/progress/state", "completed").await;
+
+    let run = sqlx::query_scalar("SELECT run::text FROM saga.saga_runs WHERE saga = 'order'");
+    let run: String = run.fetch_one(&outside.pool).await.unwrap();
+    let order = page(&format!("/admin/runs/{run}")).await;
+    for expected in ["2515.00 EUR", "2500.00 EUR", "https://dashboard.pay.example/refunds?key="] {
+        assert!(order.contains(expected), "{expected}: {order}");
+    }
+    assert_eq!(page("/admin/runs?state=all&label=order_id%3Da").await.matches("<tr data-row").count(), 3);
+}
+
+#[tokio::test]
 async fn probes_and_metrics_show_the_state_of_the_service() {
     let mut outside = Surroundings::start().await;
     let shop = Shop::start(&mut outside.command());
