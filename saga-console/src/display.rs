@@ -96,7 +96,7 @@ pub(crate) fn tenant(tenant: &str) -> Markup {
 
 /// Names the problem of a review. In a recovery, the error code says more than the reason.
 pub(crate) fn problem(review: Reason, code: Option<&str>) -> &'static str {
-    code.and_then(saga_operator::text::concern).map_or(reason(review), |text| text.problem)
+    code.and_then(saga_operator::text::concern).unwrap_or(reason(review))
 }
 
 /// Returns the name of a review reason, with spaces for its underscores.

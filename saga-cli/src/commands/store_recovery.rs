@@ -85,8 +85,8 @@ fn describe(recovery: &RecoveryView) -> String {
         fact("trusted", trusted.clone());
     }
     for (code, count) in &recovery.reviews {
-        let Some(text) = concern(code) else { continue };
-        fact(code, format!("{}: {}", counted(count, "review"), text.problem));
+        let Some(problem) = concern(code) else { continue };
+        fact(code, format!("{}: {problem}", counted(count, "review")));
         fact("", format!("`{saga} run list --state review --code {code}`"));
     }
     let steps = recovery_steps(recovery);

@@ -67,6 +67,8 @@ pub(crate) fn table(context: &RequestContext, causes: &[FailureCause], tenant: O
                 @if has_amounts { td.sum { @for amount in &cause.amounts { div.amount { (amount) } } } }
                 @if can_act && cause.breaker.is_some() {
                     td.action { a.button href=(context.url("/breakers")) { "See the breaker" } }
+                } @else if can_act && is_about_lost_commits(cause) {
+                    td.action { a.button href=(link) { "Decide each" } }
                 } @else if can_act {
                     @let (action, label) = suggestion(cause);
                     td.action {
@@ -129,11 +131,13 @@ fn title(cause: &FailureCause) -> String {
     format!("{}: {problem}", cause.step.as_deref().unwrap_or("the run"))
 }
 
+/// Each review of a recovery needs a fact about its own run, so no batch is offered.
+fn is_about_lost_commits(cause: &FailureCause) -> bool {
+    cause.review.is_some() && cause.code.as_deref().is_some_and(|code| concern(code).is_some())
+}
+
 /// Returns the batch action to preselect for a cause, if there is one, and the label of its button.
 fn suggestion(cause: &FailureCause) -> (Option<&'static str>, &'static str) {
-    if let Some(text) = cause.review.and(cause.code.as_deref()).and_then(concern) {
-        return (text.batch, "Decide");
-    }
     match SUGGESTIONS.into_iter().find(|(decision, ..)| cause.actions.contains(decision)) {
         Some((_, action, label)) => (Some(action), label),
         None if cause.review.is_none() => (Some("retry"), "Retry now"),

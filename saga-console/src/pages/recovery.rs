@@ -36,10 +36,10 @@ fn progress(context: &RequestContext, recovery: &RecoveryView) -> Markup {
                     a href=(url("/runs", &open.with("state", Some("waiting")))) { (recovery.waiting_runs) " waiting" }
                     " for a signal, a time or another run"
                 }
-                @for (code, count) in &recovery.reviews { @if let Some(text) = concern(code) {
+                @for (code, count) in &recovery.reviews { @if let Some(problem) = concern(code) {
                     @let runs = Fields::default().with("state", Some("review")).with("code", Some(code));
                     dt { code { (code) } }
-                    dd { a href=(url("/runs", &runs)) { (counted(count, "review")) } ": " (text.problem) }
+                    dd { a href=(url("/runs", &runs)) { (counted(count, "review")) } ": " (problem) }
                 } }
             }
             ol { @for step in recovery_steps(recovery) { li { (display::message(step)) } } }

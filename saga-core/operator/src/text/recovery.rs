@@ -19,19 +19,11 @@ pub const FINISH_RECOVERY: &str = "You confirm that every signal, answer and can
     From now on, a missing signal counts as never sent, so a timeout can undo its run without a review. A `once` step is \
     sent if the store has no claim for it, and a lost start that is repeated gets new keys. Open reviews stay open.";
 
-/// The wording of one error code of a recovery.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct ConcernText {
-    /// The problem, as a phrase that follows "the run" or the name of a step.
-    pub problem: &'static str,
-}
-
-/// Describes an error code, if it is one of a recovery.
-pub fn concern(code: &str) -> Option<ConcernText> {
+/// Returns the problem of an error code, as a phrase that follows "the run", if the code is one of a recovery.
+pub fn concern(code: &str) -> Option<&'static str> {
     let code = Code::named(code)?;
     let is_about_a_loss = Concern::ALL.into_iter().any(|concern| concern.code() == code);
-    if is_about_a_loss { Some(ConcernText { problem: code.problem() }) } else { None }
+    if is_about_a_loss { Some(code.problem()) } else { None }
 }
 
 /// Returns the command with the flag that selects the recovery's shard.
