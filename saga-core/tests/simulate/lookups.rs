@@ -1,7 +1,8 @@
 //! Restored sagas whose checks replace reviews. Each schedule must still leave nothing behind unnoticed.
 
 use super::restores::{book, find, is_ready, mail, wire};
-use saga_core::simulate::{Explore, World, explore};
+use super::sampling::is_short;
+use saga_core::simulate::{Explore, Summary, World, explore};
 use saga_core::time::hours;
 use saga_core::{Defaults, PlainFailure, RunsOn, Saga, Signal, StepCx, all, child, saga, signal, step};
 use serde::{Deserialize, Serialize};
@@ -25,7 +26,8 @@ pub async fn capture(cx: &StepCx<World>, _item: &str) -> Outcome {
 
 #[track_caller]
 fn prove<S: RunsOn<World>>(exploration: Explore<S, World>) {
-    let summary = exploration.defaults(Defaults::V1).restores().only_walks().walks(400, 1).prove();
+    let walks = if is_short() { 40 } else { 400 };
+    let summary = exploration.defaults(Defaults::V1).restores().only_walks().walks(walks, 1).prove();
     assert!(summary.events["restore"] > 20, "{summary}");
 }
 
@@ -83,7 +85,7 @@ pub async fn apology(cx: &mut Saga) -> Outcome {
 
 #[test]
 fn a_step_without_an_effect_hides_no_other_effect() {
-    let whole = |summary: saga_core::simulate::Summary| assert!(summary.events["restore"] > 20, "{summary}");
+    let whole = |summary: Summary| assert!(summary.events["restore"] > 20, "{summary}");
     whole(explore(detour).environment(World::clone).defaults(Defaults::V1).faults(0).restores().prove());
     whole(explore(apology).environment(World::clone).defaults(Defaults::V1).faults(0).restores().prove());
 }
