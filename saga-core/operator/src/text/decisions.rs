@@ -111,7 +111,7 @@ fn statement(review: &ReviewView, action: Action) -> Wording {
 fn confirmed_by_retry(review: &ReviewView) -> Option<&'static str> {
     Some(match Code::of(&review.last)? {
         Code::RestoredStop => "You confirm that no signal was lost, and that the run got no further.",
-        Code::RestoredPath => "You confirm that the run took no other path in the lost period.",
+        Code::RestoredPath => "You confirm that the run will leave no lost effect behind.",
         Code::RestoredUndo => "You confirm that the run's effects were not undone.",
         Code::RestoredMissing => "You accept that the effect no longer exists.",
         Code::RestoredUndoKey => "You confirm that the effect was not undone yet.",

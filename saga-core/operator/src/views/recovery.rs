@@ -120,8 +120,8 @@ pub(crate) fn meaning_of_retry(concern: Concern) -> &'static str {
              applies, which may undo the run."
         }
         Concern::Path | Concern::Step => {
-            "You confirm that the run took no other path in the lost period, as the review describes. The run \
-             continues, with its undos if it is being undone."
+            "You confirm that the run will leave no lost effect behind. It continues, with its undos if it is \
+             being undone."
         }
         Concern::Undo => "You confirm that the run's effects were not undone. The run continues.",
         Concern::Missing => "The run continues without the effect that its check no longer finds.",

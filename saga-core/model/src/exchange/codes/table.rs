@@ -189,11 +189,11 @@ codes! {
         decide: "send the lost signal again, which closes the review unless the run is cancelled or paused. If the run \
                  went no further, `retry` lets it stop";
     RestoredPath = "restored_path", reserved, "may have taken another path in the lost period",
-        ask: "Did this run get the same results and signals before the restore as it has now?",
-        look_up: "whether another result, signal, input or winner of a race led to other steps, other keys, a shorter \
-                  wait or no unwind, here or in a run that this one starts",
-        decide: "`retry` if the services have no effect that the journal lacks. Unless the message says otherwise, it \
-                 is enough that the run got the same results, signals and inputs then";
+        ask: "Does this run's journal account for all its effects at the services?",
+        look_up: "all effects of the run and of the runs that it starts. Another result, signal or input may have led \
+                  to other steps or keys",
+        decide: "`retry` if the services have no effect that the journal lacks, apart from the steps that the run is \
+                 sure to repeat";
     RestoredUndo = "restored_undo", reserved, "may have been undone in the lost period",
         ask: "Do this run's effects still exist at the services?",
         look_up: "the effects that the message names",
