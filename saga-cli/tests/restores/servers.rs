@@ -112,7 +112,7 @@ async fn salary(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_first_worker_on_a_standby_that_lagged_does_not_repeat_a_transfer() {
     skip_without!(Postgres);
-    let (mut primary, transfers) = (Cluster::with(&[]).unwrap(), Transfers::default());
+    let (primary, transfers) = (Cluster::with(&[]).unwrap(), Transfers::default());
     let store = Arc::new(PgStore::open(&primary.url()).await.unwrap());
     record_server(store.clone()).await;
     let run = saga_core::Client::new(store).start(salary()).await.unwrap().id();

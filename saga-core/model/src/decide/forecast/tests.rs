@@ -42,6 +42,7 @@ impl Worker {
                 fresh: Uuid::nil(),
                 store_id: None,
                 recovery: None,
+                server_change: None,
                 worker: "w",
                 permits: Permits::default(),
                 retries: &RetryDefaults::BUILT_IN,
