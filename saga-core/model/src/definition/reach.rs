@@ -26,9 +26,13 @@ impl Definition {
         // No run unwinds after its pivot, so only the failure of a pivot leads further.
         let is_pivot = |node: &usize| self.nodes[*node].kind.contract().is_some_and(StepContract::is_irreversible);
         let pivots: NodeSet = (0..self.nodes.len()).filter(is_pivot).collect();
-        let first = self.successors_of(nodes, Follow::Done).or(self.successors_of(pivots, Follow::Refused));
-        let mut later_effects = self.reach(first, pivots, Follow::Possible).and(self.effects()).iter();
-        !later_effects.any(|node| self.nodes[node].kind.may_outlast_an_unwind())
+        let mut later = NodeSet::NONE;
+        let mut next = self.successors_of(nodes, Follow::Done);
+        while !later.covers(next) {
+            later = later.or(self.reach(next, pivots, Follow::Possible));
+            next = self.successors_of(later.and(pivots), Follow::Refused);
+        }
+        !later.and(self.effects()).iter().any(|node| self.nodes[node].kind.may_outlast_an_unwind())
     }
 
     /// Returns whether a run of this saga can have an effect outside the store's database.

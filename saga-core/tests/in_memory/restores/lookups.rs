@@ -74,6 +74,11 @@ pub async fn refund(cx: &StepCx<Site>) -> Outcome {
     apply(cx.env(), cx.key().to_owned())
 }
 
+#[step(no_undo, retriable, idempotent(key))]
+pub async fn thank(cx: &StepCx<Site>) -> Outcome {
+    apply(cx.env(), cx.key().to_owned())
+}
+
 #[saga(version = 1, owner = "warehouse")]
 pub async fn parcel(cx: &mut Saga, is_heavy: bool) -> Outcome {
     label(cx).await?;
@@ -95,6 +100,7 @@ pub async fn basket(cx: &mut Saga, parcels: Vec<bool>) -> Outcome {
         Ok::<(), PlainFailure>(())
     })
     .await?;
+    thank(cx).await?;
     Ok(())
 }
 
