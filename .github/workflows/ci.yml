@@ -46,6 +46,10 @@ jobs:
           # The stage `compat` compares its lists with the commits of the releases.
           fetch-depth: 0
       - run: rustup component add clippy rustfmt
+      - uses: actions/setup-node@v4
+        with:
+          # Debian's version is too old for the OpenID provider of the console's tests.
+          node-version: 26
       - uses: taiki-e/install-action@v2
         with:
           # xtask would build these from source.

@@ -7,8 +7,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// The oldest version of Node.js that DBOS and Temporal support.
-const MIN_NODE_VERSION: [u32; 2] = [20, 3];
+/// The version of Node.js that `peers/package.json` requires.
+const MIN_NODE_VERSION: [u32; 2] = [26, 0];
 
 /// The files to copy: npm's inputs and the scripts. Node.js resolves imports relative to a script, so the scripts must
 /// be next to `node_modules`.
