@@ -1,5 +1,6 @@
 //! The overview's section about lost commits: the progress of a recovery, and changes of the store's server.
 
+use super::runbooks;
 use crate::context::RequestContext;
 use crate::display;
 use crate::error::PageResult;
@@ -43,6 +44,7 @@ fn progress(context: &RequestContext, recovery: &RecoveryView) -> Markup {
                 } }
             }
             ol { @for step in recovery_steps(recovery) { li { (display::message(step)) } } }
+            p { (runbooks::RESTORE.link(context)) }
         }
     }
 }

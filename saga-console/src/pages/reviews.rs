@@ -218,7 +218,7 @@ fn cells(context: &RequestContext, review: &ReviewView, name: &str, now: Timesta
         td.run { @if name == review.key { (review.saga) " " } span.key.path[name != review.key] title=(name) { (name) } (display::tenant(&review.tenant)) }
         td.long title=(message) {
             @if let Some(reference) = &last.reference { code title="The remote service's reference" { (reference) } " " }
-            (message)
+            (display::message(&message))
         }
         td data-label="Owner" {
             (review.owner)

@@ -99,7 +99,23 @@ pub(crate) const MESSAGE: Runbook = Runbook {
     book_page: "The outbox",
 };
 
-const ALL: [&Runbook; 6] = [&OUTAGE, &STALLED_RUN, &BATCH, &QUARANTINE, &SCHEDULE, &MESSAGE];
+pub(crate) const RESTORE: Runbook = Runbook {
+    id: "restore",
+    title: "The store has lost commits",
+    start: ("/", "the overview"),
+    steps: &[
+        "After a restore, run `saga recovery start` before you start the workers.",
+        "Run `saga recovery trust` for each saga whose signals will be repeated unchanged, and whose `once` key is its \
+         run key. Skip this if you have restored the same period before.",
+        "Repeat the lost starts from your log, then the cancels, and then the signals. Do not repeat a start unless the \
+         store derives run IDs, which `saga store keys` shows.",
+        "Decide each review on its own page, with the services' records.",
+        "Run `saga recovery finish`, and take a new backup. Reconcile when the statements arrive.",
+    ],
+    book_page: "Backup and restore",
+};
+
+const ALL: [&Runbook; 7] = [&OUTAGE, &STALLED_RUN, &BATCH, &QUARANTINE, &SCHEDULE, &MESSAGE, &RESTORE];
 
 impl Runbook {
     /// Renders the link to this runbook.
