@@ -3,9 +3,10 @@
 //! reqwest follows most redirects with a `GET`, whose result says nothing about the write before it. It reports only
 //! the final URL, which misses a redirect to the same URL, and a failure to connect after a redirect. But it must keep
 //! the body until the first response arrives, in case that is a 307. If it drops the body and still has no result, it
-//! has moved on to a `GET`.
+//! has moved on to a `GET`. It need not keep an empty body, but does the same with the header `Content-Length`.
 
 use bytes::Bytes;
+use http::header::{CONTENT_LENGTH, HeaderValue};
 use std::sync::{Arc, Weak};
 
 /// Keeps the body alive for as long as the client has a handle to it.
@@ -21,11 +22,22 @@ impl AsRef<[u8]> for Owner {
 pub(crate) struct Watch(Weak<Bytes>);
 
 impl Watch {
-    pub(crate) fn new(body: &mut Bytes) -> Watch {
-        let owner = Arc::new(std::mem::take(body));
-        let watch = Watch(Arc::downgrade(&owner));
-        *body = Bytes::from_owner(Owner(owner));
+    pub(crate) fn new(request: &mut http::Request<Bytes>) -> Watch {
+        if request.body().is_empty() && !request.method().is_safe() {
+            let (watch, length) = Watch::of(Bytes::from_static(b"0"));
+            if let Ok(length) = HeaderValue::from_maybe_shared(length) {
+                request.headers_mut().insert(CONTENT_LENGTH, length);
+            }
+            return watch;
+        }
+        let (watch, body) = Watch::of(std::mem::take(request.body_mut()));
+        *request.body_mut() = body;
         watch
+    }
+
+    fn of(bytes: Bytes) -> (Watch, Bytes) {
+        let owner = Arc::new(bytes);
+        (Watch(Arc::downgrade(&owner)), Bytes::from_owner(Owner(owner)))
     }
 
     /// Sends the watched request. Also returns whether the client has followed a redirect.

@@ -152,7 +152,7 @@ impl Transport {
     pub(crate) fn reqwest(client: reqwest::Client) -> Transport {
         Transport(Arc::new(move |mut request| {
             let client = client.clone();
-            let watch = Watch::new(request.body_mut());
+            let watch = Watch::new(&mut request);
             Box::pin(async move {
                 let request =
                     reqwest::Request::try_from(request).map_err(|error| TransportError::NotSent(root_cause(&error)))?;
