@@ -226,9 +226,12 @@ async fn a_recovery_is_finished_only_with_the_number_of_its_unguarded_runs() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_recovery_commands_of_the_runbook_work() {
     let company = Company::open().await;
+    // The runbook trusts the saga `order`, which must have a run.
+    company.asking("", "a", 1).await;
     for line in PAGE.lines().filter_map(|line| line.trim().strip_prefix("saga recovery ")) {
         let words = line.split_once('"').map_or(line.to_owned(), |(words, _)| format!("{words}r"));
-        expect(&company, ADMIN, &format!("recovery {words} --yes"), 0, "");
+        // The run has changed in the lost period, so the finish is refused until the worker has woken it.
+        wait_until!(company.command(ADMIN, &format!("recovery {words} --yes")).status == 0, seconds = 60);
     }
     assert!(progress(&company, ADMIN)["finished"].is_string());
 }

@@ -9,6 +9,7 @@ use super::plan::ActionOutcome;
 use crate::{Operator, Refusal};
 use saga_model::recovery::{PROPAGATION, Recovery};
 use saga_model::run::Timestamp;
+use saga_store::audit::AuditRecord;
 use saga_store::known_server::{self, KnownServer};
 use saga_store::{
     Change, OperatorStateStore, Page, Refused, RunFilter, RunRow, StateChange, StoredState, recovery, start_keys,
@@ -82,13 +83,13 @@ impl Operator {
         if force && !matches!(execution.mode, Mode::Plan) {
             self.engine().wake_changed_runs(recovery.lost).await?;
         }
+        let record = execution.proceed()?;
         // The seed comes first. If the finish then fails, the operator repeats it, which stores the same seed.
         if let Some(registers) = self.client.store.registers() {
-            execution.proceed()?;
             start_keys::replace_seed(registers, recovery.lost.until).await?;
         }
         recovery.finished = Some(self.client.now().await?);
-        self.write_state(execution, StateChange::replace(&stored, &recovery)).await
+        self.write_with_record(StateChange::replace(&stored, &recovery).or_else(refuse)?, record).await
     }
 
     /// Waits until every worker has had time to read the recovery. Suppose that a script finishes a recovery a second
@@ -173,9 +174,12 @@ impl Operator {
 
     /// Ends the checks, and writes the change together with its audit record.
     async fn write_state(&self, execution: &Execution<'_>, change: Result<StateChange, Refused>) -> ActionResult {
-        let states = self.states_of_one_shard()?;
         let change = change.or_else(refuse)?;
-        let written = states.act_with_state(Change::Record, change, execution.proceed()?).await?;
+        self.write_with_record(change, execution.proceed()?).await
+    }
+
+    async fn write_with_record(&self, change: StateChange, record: AuditRecord) -> ActionResult {
+        let written = self.states_of_one_shard()?.act_with_state(Change::Record, change, record).await?;
         Ok(ActionOutcome::Done { at: completed_at(written).map_err(Stop::by_store)? })
     }
 }

@@ -44,7 +44,7 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
     if is_open {
         if recovery.trusted_sagas.is_empty() {
             steps.push(format!(
-                "Spare a saga's runs their reviews, if its signals will be repeated unchanged and its run key is its \
+                "Spare a saga's runs their reviews, if its signals will be repeated as they were and its run key is its \
                  `once` key: `{saga} recovery trust SAGA --reason TEXT`."
             ));
         }
