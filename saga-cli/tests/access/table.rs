@@ -57,6 +57,7 @@ pub const CONSOLE: &[&str] = &[
     "POST /batches/<batch>/stop why=r",
     "POST /batches/<batch>/resume",
     "GET /breakers",
+    "GET /runbooks",
     "POST /breakers/open breaker=bank&for=1h&why=r",
     "POST /breakers/close breaker=bank&why=r",
     "GET /sagas",
