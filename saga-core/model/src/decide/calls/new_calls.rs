@@ -10,7 +10,6 @@ use crate::decide::attempts::in_flight;
 use crate::decide::calls::{children, declarations, identities};
 use crate::decide::inputs::lost_inputs;
 use crate::decide::journal_limit::check_call;
-use crate::decide::recovery::server_change;
 use crate::decide::{Next, PendingRequests, Situation};
 use crate::exchange::{Code, Limit, Request, RequestKind, WrittenInputs};
 use crate::journal::{Entry, Reason, ValueKind, WaitKind, WaitName};
@@ -146,7 +145,7 @@ fn must_be_queued(at: &Situation<'_>, request: &Request, name: &str) -> bool {
     at.permits.missing_for(request).is_some()
         || at.permits.once.contains(&name)
         || lost_inputs::starts_in_doubt(at, name)
-        || server_change::to_rule_out(at, name).is_some()
+        || lost_inputs::server_change_to_rule_out(at, name).is_some()
         || at.permits.open_breaker(name).is_some()
         || in_flight::is_full(at, name)
 }

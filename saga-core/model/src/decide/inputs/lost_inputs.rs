@@ -4,9 +4,11 @@
 //! record of the steps that were sent in it. Their senders repeat the signals and cancels, and an operator *finishes*
 //! the recovery to confirm that all have done so. Until then, any inbox item may be such a repetition.
 
+use crate::contract::{OnUnknown, StepContract};
 use crate::decide::{Command, Situation};
 use crate::journal::{Run, WaitState};
 use crate::recovery::{Concern, Recovery};
+use crate::run::Timestamp;
 
 /// Returns the worker's copy of the store's latest recovery, unless that copy is out of date.
 pub(crate) fn current_recovery<'a>(at: &Situation<'a>) -> Option<&'a Recovery> {
@@ -66,4 +68,22 @@ pub(crate) fn starts_in_doubt(at: &Situation<'_>, step: &str) -> bool {
         return false;
     }
     at.definition.step(step).is_some_and(|contract| !contract.is_read_only() && !contract.is_transactional())
+}
+
+/// Returns the time of a change of the store's server, if a call of this step has to be looked up because of it.
+pub(crate) fn server_change_to_rule_out(at: &Situation<'_>, step: &str) -> Option<Timestamp> {
+    let changed = at.server_change?;
+    // A recovery puts every step in doubt anyway.
+    if !at.run.may_precede(changed) || at.run.active_recovery().is_some() {
+        return None;
+    }
+    let contract = at.definition.step(step)?;
+    let is_child = at.definition.child(step).is_some();
+    if is_protected_by_its_check(contract) && !is_child { Some(changed) } else { None }
+}
+
+/// Returns whether a second request would double the step's effect, and a check can prevent that without a person.
+pub fn is_protected_by_its_check(contract: &StepContract) -> bool {
+    let can_be_doubled = !contract.may_be_sent_again() && !contract.is_read_only() && !contract.is_transactional();
+    can_be_doubled && contract.verification.is_some() && contract.unknown == OnUnknown::Resolve
 }

@@ -4,7 +4,7 @@
 //! declines the order, and would never learn that the lost one has shipped it. [`paths`] finds such effects in the
 //! saga's definition. A rule here passes if there are none, or if a person has dismissed the concern.
 
-use super::{Precondition, paths, reviews, signals};
+use super::{Precondition, lookups, paths, reviews, signals};
 use crate::decide::Situation;
 use crate::decide::calls::children;
 use crate::decide::inputs::lost_inputs;
@@ -16,17 +16,17 @@ use crate::run::CallNumber;
 
 /// The body has got results since the loss. Other results could have led it to other effects.
 pub(crate) fn require_same_path(at: &Situation<'_>, state: &CatchUp) -> Precondition {
-    reviews::about_nodes(at, state, Concern::Path, paths::on_other_paths(at, state))
+    lookups::ask_about_nodes(at, state, Concern::Path, paths::on_other_paths(at, state))
 }
 
 /// The body has passed an `if` without entering it, for example. With other values, it could have had an effect there.
 pub(crate) fn require_nothing_skipped(at: &Situation<'_>, state: &CatchUp) -> Precondition {
-    reviews::about_nodes(at, state, Concern::Path, paths::skipped(at, state))
+    lookups::ask_about_nodes(at, state, Concern::Path, paths::skipped(at, state))
 }
 
 /// The run gives up some of its next calls, which the lost execution may have made.
 pub(crate) fn require_nothing_ahead(at: &Situation<'_>, state: &CatchUp) -> Precondition {
-    reviews::about_nodes(at, state, Concern::Path, paths::ahead(at, state))
+    lookups::ask_about_nodes(at, state, Concern::Path, paths::ahead(at, state))
 }
 
 /// The run gives up a step in doubt. In the lost execution, that step may have succeeded and led to more effects.
@@ -36,7 +36,7 @@ pub(crate) fn require_same_failure(
     call: CallNumber,
     step: &StepState,
 ) -> Precondition {
-    reviews::about_nodes(at, state, Concern::Path, paths::after_success(at, call, step))
+    lookups::ask_about_nodes(at, state, Concern::Path, paths::after_success(at, call, step))
 }
 
 /// The run starts another one, of `saga`. The new run recovers by itself, but assumes that its lost execution had the
@@ -51,7 +51,7 @@ pub(crate) fn require_same_inputs(
     // This run has slept since the start of the lost period. With other values, its sleep could have been shorter.
     let relies_on_a_sleep = state.reached > state.lost.since;
     if (paths::inputs_matter(saga, inputs) || relies_on_a_sleep) && paths::has_other_values(at, state) {
-        return reviews::about_lost_effects(at, state, Concern::Path, [saga.name]);
+        return lookups::ask_about(at, state, Concern::Path, [saga.name]);
     }
     Ok(())
 }
@@ -98,7 +98,7 @@ pub(crate) fn before_stop(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     if may_continue {
         receive_first(at)?;
     }
-    reviews::about_nodes(at, state, Concern::Stop, paths::ahead(at, state))?;
+    lookups::ask_about_nodes(at, state, Concern::Stop, paths::ahead(at, state))?;
     if parent_may_have_continued(at) {
         return reviews::about(at, state, Concern::Stop, [at.definition.name]);
     }

@@ -4,12 +4,13 @@
 //! check finds none. Then this order is new, or the lost execution has undone it. Either way, nothing is left that this
 //! execution could fail to repeat, so it need not ask about its path.
 
-use super::{Precondition, paths, undos, write};
-use crate::contract::{Defaults, StepContract};
-use crate::decide::Situation;
-use crate::decide::inputs::lost_inputs;
-use crate::decide::steps::unknown_outcome::resolve_doubt;
-use crate::journal::{CatchUp, Look, RecoveryEvent, RunPhase, StepState};
+use super::{Precondition, paths, reviews, undos, write};
+use crate::contract::{Defaults, OnUnknown, StepContract};
+use crate::decide::attempts::takeover::after_lost_request;
+use crate::decide::{CRASH_LIMIT, Situation, start};
+use crate::definition::NodeSet;
+use crate::journal::{CatchUp, Look, Phase, RecoveryEvent, RunPhase, StepState};
+use crate::recovery::Concern;
 use crate::run::CallNumber;
 
 /// Returns whether the engine's defaults call the checks that only save a review. Saved schedules of simulations count
@@ -21,15 +22,37 @@ fn is_enabled(at: &Situation<'_>) -> bool {
 /// Returns whether the step's check may yet show if the lost execution has sent it.
 pub(super) fn is_unfinished(at: &Situation<'_>, step: &StepState, contract: &StepContract) -> bool {
     let may_answer = match step.check.look {
-        None => step.check.last.is_none(),
+        None => true,
         Some(Look::NotYet) => step.check.again.is_some(),
         Some(Look::NotApplied | Look::Pending | Look::CannotTell) => false,
     };
-    is_enabled(at) && contract.verification.is_some() && may_answer
+    let may_be_checked = contract.verification.is_some() && contract.unknown == OnUnknown::Resolve;
+    let has_failed = step.check.last.is_some() || step.check.lost >= CRASH_LIMIT;
+    is_enabled(at) && may_be_checked && may_answer && !has_failed
+}
+
+/// Asks a person about steps or sagas that the lost execution may have reached, unless the checks rule that out.
+pub(super) fn ask_about<'a>(
+    at: &Situation<'_>,
+    state: &CatchUp,
+    concern: Concern,
+    steps: impl IntoIterator<Item = &'a str>,
+) -> Precondition {
+    let review = reviews::about(at, state, concern, steps);
+    if review.is_ok() || lost_end(at, state).is_some() {
+        return Ok(());
+    }
+    finish(at, state)?;
+    review
+}
+
+/// Like [`ask_about`], for the effects at these nodes of the definition.
+pub(super) fn ask_about_nodes(at: &Situation<'_>, state: &CatchUp, concern: Concern, nodes: NodeSet) -> Precondition {
+    ask_about(at, state, concern, nodes.iter().filter_map(|node| at.definition.effect_at(node)))
 }
 
 /// Passes once no check is left that could show where the lost execution has stopped.
-pub(super) fn finish(at: &Situation<'_>, state: &CatchUp) -> Precondition {
+fn finish(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     let goes_forward = at.run.phase == RunPhase::Forward && at.run.held.is_none();
     if !is_enabled(at) || !goes_forward {
         return Ok(());
@@ -41,7 +64,9 @@ pub(super) fn finish(at: &Situation<'_>, state: &CatchUp) -> Precondition {
             && let Some(contract) = at.definition.step(&step.step)
             && is_unfinished(at, step, contract)
         {
-            let next = resolve_doubt(at, call, step, contract);
+            let check = || at.not_before(step.check.again, || start(at, call, Phase::Check, step));
+            let next = after_lost_request(at, call, check);
+            // The check has waited too long at its breaker. The question about the path replaces that review.
             if !next.opens_review() {
                 return Err(next);
             }
@@ -51,20 +76,12 @@ pub(super) fn finish(at: &Situation<'_>, state: &CatchUp) -> Precondition {
 }
 
 /// Returns a step that the checks have ruled out, and past which the lost execution has therefore left no effect.
-pub(super) fn lost_end(at: &Situation<'_>, state: &CatchUp) -> Option<CallNumber> {
+fn lost_end(at: &Situation<'_>, state: &CatchUp) -> Option<CallNumber> {
     // A check no longer finds a reservation because the lost execution has confirmed it, for example. The check of that
     // later step then shows that the lost execution went on.
     let last_found = state.found.last();
     let mut candidates = state.absent.iter().filter(|call| Some(*call) > last_found);
     candidates.find(|call| paths::ends_at(at, state, **call)).copied()
-}
-
-/// Returns whether a child's checks show that it had this outcome in the lost period, if it had one.
-///
-/// A found effect proves that only if one execution was lost. Suppose that a parcel was refused and refunded, then shipped
-/// after a first restore, and that a second restore has lost both. The trust rules that out.
-pub(super) fn has_same_outcome(at: &Situation<'_>, state: &CatchUp, call: CallNumber, step: &StepState) -> bool {
-    lost_inputs::is_trusted(at) && state.child_outcomes.get(&call) == Some(&step.output().is_some())
 }
 
 /// Has a child tell its parent that the lost execution cannot have had the other outcome, if the checks show that.

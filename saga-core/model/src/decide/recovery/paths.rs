@@ -5,7 +5,6 @@
 //! The saga's definition is a graph with a node for each place in the body that makes a call. The functions here start
 //! at the run's calls, follow that graph, and return the nodes with an effect. An empty set means that nothing is at risk.
 
-use super::lookups;
 use crate::contract::Idempotency;
 use crate::decide::Situation;
 use crate::decide::inputs::lost_inputs;
@@ -67,7 +66,7 @@ pub(super) fn is_needed_to_complete(at: &Situation<'_>, call: CallNumber) -> boo
 /// Returns the effects that follow if a step that has failed here succeeded in the lost execution, or the reverse.
 fn after_other_outcome(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> NodeSet {
     let Some(step) = at.run.step(call) else { return NodeSet::NONE };
-    if lookups::has_same_outcome(at, state, call, step) {
+    if has_same_outcome(at, state, call, step) {
         return NodeSet::NONE;
     }
     // This includes a step that was skipped since the backup: in the lost period, a retry of it may have succeeded.
@@ -84,6 +83,14 @@ fn after_other_outcome(at: &Situation<'_>, state: &CatchUp, call: CallNumber) ->
         }
     }
     at.definition.effects_from(error_handlers)
+}
+
+/// Returns whether a child's checks show that it had this outcome in the lost period, if it had one.
+///
+/// A found effect proves that only if one execution was lost. Suppose that a parcel was refused and refunded, then shipped
+/// after a first restore, and that a second restore has lost both. The trust rules that out.
+fn has_same_outcome(at: &Situation<'_>, state: &CatchUp, call: CallNumber, step: &StepState) -> bool {
+    lost_inputs::is_trusted(at) && state.child_outcomes.get(&call) == Some(&step.output().is_some())
 }
 
 /// Returns the effects that can remain if a step that has not completed here did so in the lost execution.

@@ -3,9 +3,8 @@
 //! Each message is shown after "the store lost commits after 12:00:", with the start of the lost period. Words such as
 //! "since" and "then" refer to that time, and to what the run may have done in that period without a record.
 
-use super::{Precondition, lookups};
+use super::Precondition;
 use crate::decide::{Next, Situation};
-use crate::definition::NodeSet;
 use crate::journal::{CatchUp, Reason, RunPhase};
 use crate::recovery::{Concern, LostPeriod};
 use crate::run::CallNumber;
@@ -30,26 +29,6 @@ pub(super) fn about<'a>(
         }
     }
     if names.is_empty() { Ok(()) } else { Err(open(at, state.lost, concern, None, &names)) }
-}
-
-/// Like [`about`], for steps or sagas that the lost execution may have reached. The checks go first, and may rule that out.
-pub(super) fn about_lost_effects<'a>(
-    at: &Situation<'_>,
-    state: &CatchUp,
-    concern: Concern,
-    steps: impl IntoIterator<Item = &'a str>,
-) -> Precondition {
-    let review = about(at, state, concern, steps);
-    if review.is_ok() || lookups::lost_end(at, state).is_some() {
-        return Ok(());
-    }
-    lookups::finish(at, state)?;
-    review
-}
-
-/// Like [`about_lost_effects`], for the effects at these nodes of the definition.
-pub(super) fn about_nodes(at: &Situation<'_>, state: &CatchUp, concern: Concern, nodes: NodeSet) -> Precondition {
-    about_lost_effects(at, state, concern, nodes.iter().filter_map(|node| at.definition.effect_at(node)))
 }
 
 /// Opens a review of the whole run or of one undo, once no attempt is in flight.

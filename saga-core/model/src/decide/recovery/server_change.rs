@@ -5,33 +5,15 @@
 //! takes only the precaution that needs no person: it puts the step in doubt, and the step's check resolves that.
 
 use super::{Precondition, write};
-use crate::contract::{OnUnknown, StepContract};
 use crate::decide::Situation;
+use crate::decide::inputs::lost_inputs::server_change_to_rule_out;
 use crate::journal::{Look, RecoveryEvent, StepState};
-use crate::run::{CallNumber, Timestamp};
-
-/// Returns the time of the change, if a call of this step has to be looked up because of it.
-pub(crate) fn to_rule_out(at: &Situation<'_>, step: &str) -> Option<Timestamp> {
-    let changed = at.server_change?;
-    // A recovery puts every step in doubt anyway.
-    if !at.run.may_precede(changed) || at.run.active_recovery().is_some() {
-        return None;
-    }
-    let contract = at.definition.step(step)?;
-    let is_child = at.definition.child(step).is_some();
-    if is_protected_by_its_check(contract) && !is_child { Some(changed) } else { None }
-}
-
-/// Returns whether a second request would double the step's effect, and a check can prevent that without a person.
-pub fn is_protected_by_its_check(contract: &StepContract) -> bool {
-    let can_be_doubled = !contract.may_be_sent_again() && !contract.is_read_only() && !contract.is_transactional();
-    can_be_doubled && contract.verification.is_some() && contract.unknown == OnUnknown::Resolve
-}
+use crate::run::CallNumber;
 
 /// Puts the step in doubt, unless a change of server has done so before.
 pub(crate) fn before_attempt(at: &Situation<'_>, call: CallNumber) -> Precondition {
     if let Some(step) = at.run.step(call)
-        && let Some(changed) = to_rule_out(at, &step.step)
+        && let Some(changed) = server_change_to_rule_out(at, &step.step)
         && !at.run.was_doubted_by_server_change(call)
     {
         return Err(write(RecoveryEvent::DoubtedByServerChange { call, changed }));

@@ -4,7 +4,7 @@
 //! workers have continued the run without the rules of a recovery, so that work is *unguarded*. The journal does not
 //! show where the restore was, so every entry between the start of the lost period and the recovery counts.
 
-use super::{Precondition, divergence, paths, repeats, reviews};
+use super::{Precondition, divergence, lookups, paths, repeats, reviews};
 use crate::contract::{KeyMemory, StepContract};
 use crate::decide::Situation;
 use crate::decide::attempts::key_expiry::is_forgotten;
@@ -62,7 +62,7 @@ fn review_choices(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     if run.phase != RunPhase::Forward {
         // The run has given up at its deadline, for example, whereas the lost execution may have completed.
         if state.has_unguarded_unwind {
-            return reviews::about_nodes(at, state, Concern::Path, at.definition.effects());
+            return lookups::ask_about_nodes(at, state, Concern::Path, at.definition.effects());
         }
         return Ok(());
     }
