@@ -149,6 +149,9 @@ impl Family<'_> {
     fn exploration(&self, number: u64) -> String {
         let mut setup = vec!["explore(|| root(7, 1))".to_owned(), ".environment(Services::new)".to_owned()];
         setup.extend(self.options(number));
+        if number % 4 == 1 {
+            setup.push(".defaults(saga_core::Defaults::V1)".to_owned());
+        }
         let mut messages = MESSAGES.to_vec();
         for saga in self.functions.iter().filter(|function| matches!(function.kind, Kind::Saga { .. })) {
             let name = &saga.name;
