@@ -75,6 +75,18 @@ impl Deployment {
         select(&self.outside.database, query)
     }
 
+    /// Returns the order that has a payment, a refund or a label with this key or ID.
+    pub(super) fn order_of(&self, reference: &str) -> String {
+        let (provider, carrier) = (self.outside.provider.ledger(), self.outside.depot.ledger());
+        if let Some(label) = carrier.labels.iter().find(|label| label.key == reference || label.id == reference) {
+            return label.order_id.clone();
+        }
+        let refund = provider.refunds.iter().find(|refund| refund.key == reference);
+        let reference = refund.map_or(reference, |refund| &refund.payment_id);
+        let payment = provider.payments.iter().find(|payment| payment.key == reference || payment.id == reference);
+        payment.unwrap_or_else(|| panic!("no service has {reference}")).order_id.clone()
+    }
+
     /// Describes each payment, refund and label that the services have twice.
     pub(super) fn doubled_effects(&self) -> Vec<String> {
         let (provider, carrier) = (self.outside.provider.ledger(), self.outside.depot.ledger());

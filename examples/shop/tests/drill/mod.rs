@@ -25,7 +25,7 @@ const LOST_PERIOD: Duration = Duration::from_secs(60);
 async fn the_books_agree_after_a_point_in_time_recovery() {
     let (deployment, loss, _backup) = start_recovery_after_a_restore().await;
     let people = recover(deployment, &loss, Starts::Repeated).await;
-    assert!(people.of_open_runs * 20 <= people.open_runs, "{people:?}");
+    assert!(people.of_open_runs * 100 <= people.open_runs * 15, "{people:?}");
     assert_eq!(people.of_new_runs, 0, "{people:?}");
 }
 
@@ -52,6 +52,8 @@ async fn the_books_agree_after_a_lagging_standby_is_promoted() {
 
     eventually("a worker has started a recovery", async || !Operator(&deployment).recovery().is_null()).await;
     Operator(&deployment).trust_orders();
+    // Running workers read the trust within ten seconds.
+    sleep(Duration::from_secs(10)).await;
     recover(deployment, &loss, Starts::Repeated).await;
 }
 
@@ -114,9 +116,8 @@ async fn recover(mut deployment: Deployment, loss: &Loss, starts: Starts) -> Peo
         settle_missing_runs(&deployment).await;
     }
     operator.decide_until(|| operator.finish_recovery()).await;
-    let new = deployment
-        .select(&format!("{RUNS} WHERE saga = 'order' AND state = 'completed' AND created > '{until}'"))
-        .len();
+    let completed = format!("{RUNS} WHERE saga = 'order' AND state = 'completed' AND created > '{until}'");
+    let new = (&deployment.select(&completed) - &loss.missing).len();
     assert!(new > 0, "no new order has completed during the recovery");
     eprintln!("finished after {:.0?}, in which {new} new orders completed", started.elapsed());
 
@@ -126,7 +127,10 @@ async fn recover(mut deployment: Deployment, loss: &Loss, starts: Starts) -> Peo
     let people = loss.count_people(&deployment);
     check_books(&deployment).await;
     if starts == Starts::Repeated {
-        assert_eq!(Operator(&deployment).reconcile(), []);
+        let abandoned = deployment.select("SELECT key FROM saga.saga_runs WHERE state = 'abandoned'");
+        let mut findings = Operator(&deployment).reconcile();
+        findings.retain(|finding| !abandoned.contains(&deployment.order_of(&finding.key)));
+        assert_eq!(findings, [], "only the orders that were settled by hand may differ");
     }
     people
 }

@@ -9,7 +9,7 @@ pub(super) const RUNS: &str = "SELECT run FROM saga.saga_runs";
 /// The IDs of the affected runs.
 pub(super) struct Loss {
     open: BTreeSet<String>,
-    missing: BTreeSet<String>,
+    pub(super) missing: BTreeSet<String>,
 }
 
 /// How many runs needed a person.
