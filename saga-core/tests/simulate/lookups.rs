@@ -1,6 +1,6 @@
 //! Restored sagas whose checks replace reviews. Each schedule must still leave nothing behind unnoticed.
 
-use super::restores::{book, find, is_ready, mail, wire};
+use super::restores::{book, find, is_ready, mail, order, wire};
 use super::sampling::is_short;
 use saga_core::simulate::{Explore, Summary, World, explore};
 use saga_core::time::hours;
@@ -57,9 +57,9 @@ pub async fn basket(cx: &mut Saga) -> Outcome {
 
 #[test]
 fn an_order_with_a_verdict_and_parcels_leaves_nothing_behind() {
-    let order = || explore(basket).environment(World::clone).child::<parcel>().signal(Verdict(true));
-    prove(order());
-    prove(order().signal(Verdict(false)));
+    let orders = || explore(basket).environment(World::clone).child::<parcel>().signal(Verdict(true));
+    prove(orders());
+    prove(orders().signal(Verdict(false)));
 }
 
 /// The lost execution has had another effect before the step that the check rules out.
@@ -81,6 +81,11 @@ pub async fn apology(cx: &mut Saga) -> Outcome {
         return Err(PlainFailure::refused("sold out"));
     }
     Err(PlainFailure::refused("too late"))
+}
+
+#[test]
+fn a_run_past_its_deadline_does_not_wait_for_a_lookup() {
+    prove(explore(order).environment(World::clone));
 }
 
 #[test]
