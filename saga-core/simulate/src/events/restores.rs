@@ -60,7 +60,10 @@ struct Statements {
 /// Returns a restore of each backup, unless the execution has had all its restores.
 pub(crate) fn options(context: &Context) -> Vec<Choice> {
     let Some(backups) = context.backups() else { return Vec::new() };
-    if backups.restores >= MAX_RESTORES {
+    // An unaware worker has doubled an effect, and the run's review says so. A second restore would erase that review and
+    // the only record of the request. No engine can notice that, so the book lists it as a limit.
+    let has_doubled_effect = backups.loss.as_ref().is_some_and(|loss| !loss.doubled.is_empty());
+    if backups.restores >= MAX_RESTORES || has_doubled_effect {
         return Vec::new();
     }
     (0..backups.taken.len()).map(|backup| Choice::Event(Kind::Restore.of(backup))).collect()
