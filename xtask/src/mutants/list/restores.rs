@@ -8,8 +8,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "send_after",
         breaks: "a restored run sends a step without looking for its lost effect",
         file: "saga-core/model/src/decide/inputs/lost_inputs.rs",
-        right: "at.run.active_recovery().is_some()",
-        wrong: "at.run.active_recovery().is_some() && !MUTANT",
+        right: "let is_catching_up = at.run.active_recovery().is_some()",
+        wrong: "let is_catching_up = at.run.active_recovery().is_some() && !MUTANT",
     },
     Mutant {
         name: "new_server_trusted",
