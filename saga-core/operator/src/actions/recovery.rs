@@ -18,7 +18,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// How long a finish waits for the runs that have just started. With derived IDs, each may repeat a lost one.
-const PATIENCE: Duration = Duration::from_secs(60);
+const NEW_RUNS_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Operator {
     /// Starts a recovery from the loss of all commits since this time.
@@ -103,9 +103,9 @@ impl Operator {
 
     async fn require_caught_up(&self, recovery: &Recovery) -> ActionResult<()> {
         let confirmed = self.client.now().await?;
-        let patience_ends = Instant::now() + PATIENCE;
+        let gives_up_at = Instant::now() + NEW_RUNS_TIMEOUT;
         let mut behind = self.client.work_behind(recovery, confirmed).await?;
-        while !behind.examples.is_empty() && behind.is_under_way && Instant::now() < patience_ends {
+        while !behind.examples.is_empty() && behind.is_under_way && Instant::now() < gives_up_at {
             tokio::time::sleep(Duration::from_secs(1)).await;
             behind = self.client.work_behind(recovery, confirmed).await?;
         }
