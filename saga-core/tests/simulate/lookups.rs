@@ -84,7 +84,7 @@ pub async fn apology(cx: &mut Saga) -> Outcome {
 }
 
 #[test]
-fn a_run_past_its_deadline_does_not_wait_for_a_lookup() {
+fn a_run_past_its_deadline_can_wait_for_a_lookup() {
     prove(explore(order).environment(World::clone));
 }
 

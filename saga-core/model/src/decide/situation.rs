@@ -55,7 +55,9 @@ impl Situation<'_> {
 
     /// Returns the earlier of `until` and the run's deadline, if that can still stop the run.
     pub(super) fn with_deadline(&self, until: Option<Timestamp>) -> Option<Timestamp> {
-        let can_be_stopped = self.run.phase == RunPhase::Forward && !self.run.past_pivot();
+        // A restored run looks a step up before it stops at its deadline. A time in the past would end that wait at once.
+        let is_ahead = self.run.deadline > Some(self.now);
+        let can_be_stopped = is_ahead && self.run.phase == RunPhase::Forward && !self.run.past_pivot();
         match (until, self.run.deadline) {
             (Some(until), Some(deadline)) if can_be_stopped => Some(until.min(deadline)),
             (None, deadline) if can_be_stopped => deadline,

@@ -7,7 +7,6 @@
 use super::{Precondition, paths, reviews, undos, write};
 use crate::contract::{Defaults, OnUnknown, StepContract};
 use crate::decide::attempts::takeover::after_lost_request;
-use crate::decide::calls::deadline;
 use crate::decide::{CRASH_LIMIT, Situation, start};
 use crate::definition::NodeSet;
 use crate::journal::{CatchUp, Look, Phase, RecoveryEvent, RunPhase, StepState};
@@ -55,9 +54,7 @@ pub(super) fn ask_about_nodes(at: &Situation<'_>, state: &CatchUp, concern: Conc
 /// Passes once no check is left that could show where the lost execution has stopped.
 fn finish(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     let goes_forward = at.run.phase == RunPhase::Forward && at.run.held.is_none();
-    // A check may have to wait, and the deadline ends every wait. After it, the run would wake again at once, forever.
-    let is_past_deadline = deadline::in_force(at.run).is_some_and(|deadline| deadline <= at.now);
-    if !is_enabled(at) || !goes_forward || is_past_deadline {
+    if !is_enabled(at) || !goes_forward {
         return Ok(());
     }
     // A cancel is repeated just after the start of its order, for example, while the first step is being looked up.
