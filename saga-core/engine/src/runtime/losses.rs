@@ -101,9 +101,11 @@ impl Losses {
         if guards_server_changes && let Some(registers) = registers {
             // This may be the first worker on a new server.
             if profile.detects_losses {
-                known_server::record(&*store).await?;
+                server = known_server::record(&*store).await?;
             }
-            server = known_server::read(registers).await?;
+            if server.is_none() {
+                server = known_server::read(registers).await?;
+            }
         }
         let losses = Losses {
             store: if registers.is_some() && profile.detects_losses { Some(store) } else { None },
