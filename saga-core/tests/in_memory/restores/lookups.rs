@@ -4,7 +4,7 @@ use super::site::{Outcome, Site, work};
 use saga_core::decide::State;
 use saga_core::journal::Decision;
 use saga_core::operator::OperatorAction;
-use saga_core::time::hours;
+use saga_core::time::{hours, seconds};
 use saga_core::{
     CheckResult, Defaults, EngineBuilder, Handle, PlainFailure, Saga, Signal, StepCx, UndoCx, all, child, saga, signal,
     step,
@@ -28,6 +28,9 @@ fn count(site: &Site, suffix: &str) -> usize {
 }
 
 async fn void(cx: &UndoCx<Site>) -> Outcome {
+    if cx.env().books().are_undos_failing {
+        return Err(PlainFailure::transient("busy"));
+    }
     apply(cx.env(), format!("{} voided", cx.effect_key()))
 }
 
@@ -196,6 +199,25 @@ async fn a_parcel_that_was_refunded_and_ships_now_reaches_a_person() {
     trust(&site).await;
     order(&site, "lost", true).await;
     assert_eq!(site.review_codes().await, ["restored_path"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_parcel_that_was_being_undone_in_the_backup_needs_no_person() {
+    let site = open_site().await;
+    let run = place(&site, "open").await;
+    site.books().are_undos_failing = true;
+    run.send(Verdict(true)).await.unwrap();
+    let engine = builder(&site).start().await.unwrap();
+    tokio::time::sleep(seconds(5)).await;
+    assert!(engine.stop(seconds(5)).await);
+    assert_eq!([":dispatch", ":refund"].map(|step| count(&site, step)), [1, 0]);
+
+    site.books().are_undos_failing = false;
+    site.lose(work(builder(&site))).await;
+    trust(&site).await;
+    work(builder(&site)).await;
+    assert_eq!(run.status().await.unwrap().state, State::Completed, "{:?}", site.reviews().await);
+    assert_eq!(count(&site, ":refund"), 1);
 }
 
 #[tokio::test(start_paused = true)]

@@ -19,6 +19,7 @@ pub struct Books {
     pub wires: Vec<String>,
     pub is_cheap: bool,
     pub is_down: bool,
+    pub are_undos_failing: bool,
     pub is_voided: bool,
     pub checks_of_bookings: usize,
 }

@@ -54,6 +54,9 @@ fn is_body_running(at: &Situation<'_>) -> bool {
 fn before_entry(at: &Situation<'_>, state: &CatchUp, role: Role<'_>) -> Precondition {
     match role {
         Role::StartsAttempt { call, phase: Phase::Undo } => before_undo(at, state, call),
+        Role::Ends(End::Refused { .. } | End::Cancelled) if at.run.held.is_none() => {
+            lookups::vouch_for_outcome(at, state, false)
+        }
         // All other rules are about the choices of the body.
         _ if !is_body_running(at) => Ok(()),
 
@@ -101,8 +104,7 @@ fn before_entry(at: &Situation<'_>, state: &CatchUp, role: Role<'_>) -> Precondi
         // An unwind undoes only what the journal has, so the lost execution must not have gone further.
         Role::StartsUnwind(Cause::Refused { .. }) => {
             divergence::require_same_path(at, state)?;
-            divergence::require_nothing_skipped(at, state)?;
-            lookups::vouch_for_outcome(at, state, false)
+            divergence::require_nothing_skipped(at, state)
         }
         Role::StartsUnwind(Cause::Cancelled { .. } | Cause::DeadlineExceeded | Cause::Decided { .. }) => {
             divergence::require_same_path(at, state)?;

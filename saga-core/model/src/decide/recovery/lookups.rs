@@ -95,7 +95,8 @@ pub(crate) fn vouch_for_outcome(at: &Situation<'_>, state: &CatchUp, completes: 
     let is_other_outcome_ruled_out = if completes {
         undos::is_unwind_ruled_out(at, state) || state.found.iter().any(|call| would_show_an_unwind(at, *call))
     } else {
-        lost_end(at, state).is_some_and(|call| paths::is_needed_to_complete(at, call))
+        at.run.was_unwinding_at(state.lost.since)
+            || lost_end(at, state).is_some_and(|call| paths::is_needed_to_complete(at, call))
     };
     if is_other_outcome_ruled_out {
         return Err(write(RecoveryEvent::SameOutcome { completes }));

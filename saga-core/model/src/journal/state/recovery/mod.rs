@@ -159,6 +159,11 @@ impl Run {
         timeouts.chain(self.lost_deadline()).chain(delayed_start).all(|time| time > lost.until)
     }
 
+    /// Returns whether the run's unwind had started by this time.
+    pub(crate) fn was_unwinding_at(&self, time: Timestamp) -> bool {
+        self.index.unwind_time.is_some_and(|unwind| unwind.time <= time)
+    }
+
     /// Returns the deadline that could have stopped the lost execution at this point.
     fn lost_deadline(&self) -> Option<Timestamp> {
         if self.past_pivot() || self.held.is_some() {
