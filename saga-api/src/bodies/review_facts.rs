@@ -40,8 +40,7 @@ struct ReviewedStep {
 #[derive(Serialize, JsonSchema)]
 struct OnceKey {
     step: String,
-    /// `null` if the run has yet to call the step.
-    call: Option<u32>,
+    call: u32,
     name: String,
     /// The source text that computes the value from the step's inputs.
     expression: String,
@@ -61,7 +60,7 @@ impl From<saga_operator::ReviewFacts> for ReviewFacts {
     fn from(facts: saga_operator::ReviewFacts) -> ReviewFacts {
         let once = facts.once.into_iter().map(|key| OnceKey {
             step: key.step,
-            call: key.call.map(|call| call.0),
+            call: key.call.0,
             name: key.name,
             expression: key.expression,
             value: key.value.map(Payload::of),

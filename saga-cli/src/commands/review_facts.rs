@@ -30,11 +30,10 @@ pub(super) fn describe(details: &RunDetails, facts: &ReviewFacts, payloads: bool
     text
 }
 
-fn once_key(OnceKey { step, call, name, expression, value, .. }: &OnceKey) -> String {
-    match (value, call) {
-        (Some(value), _) => format!("{name} = {value}, of `{step}`"),
-        (None, Some(_)) => format!("{name} = `{expression}`, from the inputs of `{step}`"),
-        (None, None) => format!("{name} = `{expression}`, from the inputs of `{step}`, which the run has yet to call"),
+fn once_key(OnceKey { step, name, expression, value, .. }: &OnceKey) -> String {
+    match value {
+        Some(value) => format!("{name} = {value}, of `{step}`"),
+        None => format!("{name} = `{expression}`, from the inputs of `{step}`"),
     }
 }
 

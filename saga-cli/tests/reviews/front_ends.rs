@@ -122,15 +122,14 @@ async fn a_review_of_a_call_shows_its_once_key_and_hides_what_its_reader_may_not
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_review_before_a_once_step_shows_that_key_the_input_and_the_earlier_steps() {
+async fn a_review_before_a_once_step_shows_its_value_the_input_and_the_earlier_steps() {
     let (company, _worker, run) = bill_after_a_restore().await;
     let texts = shown(&company, run).await;
     for text in &texts {
         assert_has(text, &["payment", "4711004", &format!("{run}:0:hold")]);
         assert!(!text.contains("DE02-secret"), "{text}");
     }
-    assert_has(&texts[0], &["<code>payment</code> = <code>invoice</code>"]);
-    assert_has(&texts[1], &["payment = `invoice`, from the inputs of `settle`, which the run has yet to call"]);
+    assert_has(&texts[1], &["payment = 4711004, of `settle`", "42.00 EUR"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

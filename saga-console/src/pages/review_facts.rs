@@ -20,7 +20,7 @@ pub(super) fn once_keys(context: &RequestContext, facts: &ReviewFacts) -> Markup
                 }
                 div { small {
                     @if key.value.is_none() { "from the inputs of " } @else { "of " }
-                    (key.step) @if key.call.is_none() { ", which the run has yet to call" }
+                    (key.step)
                 } }
             }
         }

@@ -9,7 +9,6 @@ use super::run::StepPage;
 use crate::{Operator, json};
 use saga_engine::ClientError;
 use saga_model::definition::{OnceNotes, Values};
-use saga_model::exchange::Code;
 use saga_model::journal::{Amount, Phase};
 use saga_model::run::{CallNumber, Timestamp};
 use serde::Serialize;
@@ -24,7 +23,7 @@ const MAX_LISTED: usize = 20;
 pub struct ReviewFacts {
     /// The run's input as JSON text, masked and truncated as needed.
     pub input: Option<String>,
-    /// The `once` keys of the listed steps, and those that the review has stopped the run from using.
+    /// The `once` keys of the listed steps.
     pub once: Vec<OnceKey>,
     /// The steps, in call order.
     pub steps: Vec<ReviewedStep>,
@@ -64,8 +63,8 @@ pub struct ReviewedStep {
 pub struct OnceKey {
     /// The name of the step.
     pub step: String,
-    /// The call, or `None` if the run has yet to make it.
-    pub call: Option<CallNumber>,
+    /// The number of the call.
+    pub call: CallNumber,
     /// The name of the key.
     pub name: String,
     /// The source text that computes the value from the step's inputs.
@@ -109,16 +108,6 @@ impl Operator {
         };
         facts.steps = steps.iter().map(|step| reviewed_step(details, step)).collect();
         facts.once = steps.iter().filter_map(|step| once_key(&values, step)).collect();
-        // This review opens before the run calls its `once` step, so the journal may have no trace of that step.
-        if Code::of(&view.last) == Some(Code::RestoredOnce) {
-            for (step, notes) in &values.step_notes {
-                if let Some(OnceNotes { name, expression }) = notes.once.clone()
-                    && !facts.once.iter().any(|known| known.step == *step)
-                {
-                    facts.once.push(OnceKey { step: step.clone(), call: None, name, expression, value: None });
-                }
-            }
-        }
         Ok(facts)
     }
 }
@@ -160,7 +149,7 @@ fn received_signals(details: &RunDetails) -> Vec<ReceivedSignal> {
 fn once_key(values: &Values, step: &StepPage) -> Option<OnceKey> {
     let OnceNotes { name, expression } = values.step_notes.get(&step.view.step)?.once.clone()?;
     let value = value_of(&expression, &step.view.inputs).map(str::to_owned);
-    Some(OnceKey { step: step.view.step.clone(), call: Some(step.view.call), name, expression, value })
+    Some(OnceKey { step: step.view.step.clone(), call: step.view.call, name, expression, value })
 }
 
 /// Evaluates an expression such as `invoice` or `&order.id`. Any other needs the step's code, and gives `None`.

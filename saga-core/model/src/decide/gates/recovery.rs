@@ -25,8 +25,9 @@ fn preconditions(at: &Situation<'_>, next: &Next) -> Precondition {
         }
         if let Role::StartsAttempt { call, phase: Phase::Forward } = role {
             server_change::before_attempt(at, call)?;
+            claims::before_attempt(at, call)?;
         }
-        return before_once_step(at, role);
+        return Ok(());
     }
     let Some(state) = at.run.active_recovery() else { return Ok(()) };
     if !is_body_running(at) {
@@ -141,26 +142,4 @@ fn before_undo(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> Precond
 
 fn has_lasting_effect(at: &Situation<'_>, step: &str) -> bool {
     at.definition.step(step).is_some_and(|contract| at.definition.has_lasting_effect(contract))
-}
-
-/// This applies to all runs while the store's recovery is open, even to new ones.
-fn before_once_step(at: &Situation<'_>, role: Role<'_>) -> Precondition {
-    match role {
-        Role::CallsStep { values, .. } => claims::before_new_call(at, values.step),
-        Role::StartsAttempt { call, phase: Phase::Forward } => claims::before_attempt(at, call),
-        Role::StartsAttempt { phase: Phase::Check | Phase::Undo, .. }
-        | Role::CallsBuiltIn
-        | Role::StartsDetachedRun { .. }
-        | Role::StartsNextTurn { .. }
-        | Role::RecallsChild
-        | Role::WithdrawsCalls
-        | Role::Rewinds
-        | Role::TimesOut
-        | Role::DeliversSignal { .. }
-        | Role::EntersOutput { .. }
-        | Role::StartsUnwind(_)
-        | Role::Holds
-        | Role::Ends(_)
-        | Role::Records => Ok(()),
-    }
 }

@@ -97,8 +97,8 @@ fn message(at: &Situation<'_>, concern: Concern, steps: &[&str]) -> String {
              a second effect, also under the same `once` or `exclusive` key. Correct it by hand, and then retry to continue"
         ),
         Concern::Claim => format!(
-            "another run may have sent {steps} with the same `once` key since. Retry if the service has no such effect. \
-             Otherwise {otherwise}"
+            "another run may have sent {steps} with the same `once` key since. Retry if the service has no effect for \
+             the `once` key of any open step. Otherwise {otherwise}"
         ),
     }
 }

@@ -22,12 +22,9 @@ impl Run {
         let status = ClaimStatus::Requested { released: None };
         let claim =
             OnceClaim { name: name.to_owned(), key: once_key.to_owned(), remembered, handles_duplicate, status };
-        let is_reviewed = self.trusts_claim(call.0 as usize);
         self.update_record(call, |record| {
             record.claim = Some(Box::new(claim));
-            if !is_reviewed {
-                record.unreviewed_claim = Some(at);
-            }
+            record.unreviewed_claim = Some(at);
         });
         Ok(())
     }

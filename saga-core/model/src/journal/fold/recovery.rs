@@ -25,9 +25,13 @@ impl Run {
 
     pub(super) fn start_recovery(&mut self, lost: LostPeriod) {
         let state = self.new_catch_up(lost);
-        let recovery = &mut self.optional_mut().recovery;
-        recovery.latest = Some(Box::new(state));
-        recovery.trusted_claim = None;
+        self.optional_mut().recovery.latest = Some(Box::new(state));
+        // A person may have checked a claim for an earlier loss, which says nothing about this one.
+        for call in self.open_calls_with_claims() {
+            self.update_existing_record(call, |record| {
+                record.unreviewed_claim.get_or_insert(lost.since);
+            });
+        }
         // The lost execution may have undone a completed step, so each needs a new check.
         for call in &mut self.calls {
             if let CallState::Step(step) = call
@@ -37,6 +41,10 @@ impl Run {
                 step.forget_checks();
             }
         }
+    }
+
+    fn open_calls_with_claims(&self) -> Vec<CallNumber> {
+        self.open_steps().map(|(call, _)| call).filter(|call| self.claim(*call).is_some()).collect()
     }
 
     fn new_catch_up(&self, lost: LostPeriod) -> CatchUp {
@@ -202,7 +210,7 @@ impl Run {
 impl Run {
     /// Updates the recovery for an entry that was just folded.
     pub(super) fn track_recovery(&mut self, entry: &Entry, at: Timestamp, before: Before) {
-        self.track_trusted_claim(entry, before);
+        self.track_reviewed_claims(entry);
         if self.active_recovery().is_none() {
             return;
         }
@@ -219,14 +227,16 @@ impl Run {
         }
     }
 
-    /// A review asks whether a lost call had the `once` claim that the run's next call needs. With `retry`, the
-    /// operator rules that out.
-    fn track_trusted_claim(&mut self, entry: &Entry, before: Before) {
+    /// A review asks whether a lost call had a `once` claim of the run's open steps. With `retry`, the operator rules
+    /// that out. A run that is new since the loss gets that review too.
+    fn track_reviewed_claims(&mut self, entry: &Entry) {
         if let Entry::ReviewSettled { decision: Decision::Retry, .. } = entry
             && let Some(review) = self.reviews.last()
             && Concern::of(&review.last) == Some(Concern::Claim)
         {
-            self.optional_mut().recovery.trusted_claim = Some(before.calls);
+            for call in self.open_calls_with_claims() {
+                self.update_existing_record(call, |record| record.unreviewed_claim = None);
+            }
         }
     }
 
@@ -257,6 +267,7 @@ impl Run {
             && state.unguarded_requests.iter().all(|(sent, ..)| *sent != call)
         {
             state.found.insert(call);
+            self.update_existing_record(call, |record| record.unreviewed_claim = None);
         }
         let Ok(step) = self.step_mut(call) else { return };
         // From here on, the checks of the step ask whether its effect still exists.

@@ -57,8 +57,8 @@ pub(crate) struct CallRecord {
     // `once`.
     /// The claim, if the call has requested one.
     pub(crate) claim: Option<Box<OnceClaim>>,
-    /// The time of that request. A later recovery lists the run for it, because a lost run may have had the same claim.
-    /// It is `None` if a person has already checked that, in a `restored_once` review.
+    /// The time of that request. A run that a restore has lost may have had the same claim. It is `None` if a person has
+    /// ruled that out in a `restored_once` review, or if the step's effect was found, so that it is never sent.
     pub(crate) unreviewed_claim: Option<Timestamp>,
 }
 

@@ -28,9 +28,6 @@ pub(crate) struct RecoveryState {
     pub(crate) latest: Option<Box<CatchUp>>,
     /// The end of the latest lost period that was known when the run was started.
     pub(crate) checked_loss: Option<Timestamp>,
-    /// The number of the call for which a person has ruled out that a lost call had its `once` claim. A run that is new
-    /// since the loss gets that review too, so this is not part of `latest`.
-    pub(crate) trusted_claim: Option<usize>,
     /// The steps that a change of the store's server has put in doubt, without a recovery.
     pub(crate) doubted_by_server_change: BTreeMap<CallNumber, Doubted>,
 }
@@ -242,8 +239,14 @@ impl Run {
         &self.settled_calls()[state.trusted_results..]
     }
 
-    /// Returns whether a person has ruled out a lost `once` claim for the call with this number.
-    pub(crate) fn trusts_claim(&self, call: usize) -> bool {
-        self.optional().recovery.trusted_claim == Some(call)
+    /// Returns whether the step has a `once` claim that no person has checked, and would now be sent under it for the
+    /// first time since the loss.
+    pub(crate) fn needs_review_of_claim(&self, call: CallNumber) -> bool {
+        self.record(call).unreviewed_claim.is_some() && !self.is_sent_by_this_execution(call)
+    }
+
+    /// Returns whether the step was sent, apart from the request that a recovery assumes.
+    fn is_sent_by_this_execution(&self, call: CallNumber) -> bool {
+        self.step(call).is_some_and(|step| step.forward.started > 0) && !self.is_in_doubt_only_from_restore(call)
     }
 }

@@ -34,8 +34,11 @@ impl Run {
         if recovery.trusted_sagas.contains(&self.saga) {
             return false;
         }
-        let mut requests = self.optional().calls.iter().filter_map(|(_, record)| record.unreviewed_claim);
-        requests.any(|time| time > recovery.lost.since && recovery.was_unfinished_at(time))
+        let is_in_question = |time: Timestamp| time > recovery.lost.since && recovery.was_unfinished_at(time);
+        let mut records = self.optional().calls.iter();
+        records.any(|(call, record)| {
+            record.unreviewed_claim.is_some_and(is_in_question) && self.is_sent_by_this_execution(call)
+        })
     }
 
     /// A child completes on the restored store, and waits for its parent. Its path is never reviewed: its release
