@@ -111,11 +111,11 @@ fn statement(review: &ReviewView, action: Action) -> Wording {
 fn confirmed_by_retry(review: &ReviewView) -> Option<&'static str> {
     Some(match Code::of(&review.last)? {
         Code::RestoredStop => "You confirm that no signal was lost, and that the run got no further.",
-        Code::RestoredPath => "You confirm that the run will leave no lost effect behind.",
-        Code::RestoredUndo => "You confirm that the run's effects were not undone.",
+        Code::RestoredPath | Code::RestoredUndo | Code::RestoredTwice => {
+            "You confirm that the services agree with the run: no effect was doubled or undone, and none will be left behind."
+        }
         Code::RestoredMissing => "You accept that the effect no longer exists.",
         Code::RestoredUndoKey => "You confirm that the effect was not undone yet.",
-        Code::RestoredTwice => "You confirm that no effect exists twice, or that you have corrected it.",
         Code::RestoredOnce => "You confirm that the service has no effect for this `once` key.",
         _ => return None,
     })

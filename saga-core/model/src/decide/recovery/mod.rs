@@ -11,7 +11,8 @@
 //! - it does nothing final before it knows that its effects were not undone ([`undos`]);
 //! - it neither stops nor chooses a path if the lost execution may have effects that it would not repeat
 //!   ([`divergence`], which computes those effects with [`paths`]);
-//! - it asks about that at most once, and only if its checks cannot rule those effects out ([`lookups`]);
+//! - it asks about that only if its checks cannot rule those effects out ([`lookups`]), and has a person compare it with
+//!   the services at most once ([`reviews`]);
 //! - it does not trust its `once` claims ([`claims`]);
 //! - a signal that is sent again counts as on time ([`signals`]);
 //! - a person checks the requests and choices that it made before it knew of the loss ([`unguarded`]).

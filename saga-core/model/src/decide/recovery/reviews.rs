@@ -12,14 +12,17 @@ use crate::run::CallNumber;
 /// The most steps that one message names.
 const MAX_NAMES: usize = 8;
 
-/// Asks a person about these steps or sagas. Passes if there are none, or if a person has dismissed the concern.
+/// The advice of the reviews in which a person compares the whole run with the services.
+const COMPARE: &str = "Retry if the services agree with the run. It will not ask again";
+
+/// Asks a person about these steps or sagas. Passes if there are none, or if a person has answered the concern.
 pub(super) fn about<'a>(
     at: &Situation<'_>,
     state: &CatchUp,
     concern: Concern,
     steps: impl IntoIterator<Item = &'a str>,
 ) -> Precondition {
-    if state.has_dismissed(concern) {
+    if state.has_answered(concern) {
         return Ok(());
     }
     let mut names = Vec::new();
@@ -72,17 +75,15 @@ fn message(at: &Situation<'_>, concern: Concern, steps: &[&str]) -> String {
         ),
         Concern::Path if is_unwinding => format!(
             "the run is being undone, but it may have gone further then, with {steps}. Retry to continue the undos if it \
-             was undone then too, or if the services have no effect that its journal lacks. Otherwise settle it by hand \
-             and abandon it"
+             was undone then too, or if the services agree with its journal. Otherwise settle it by hand and abandon it"
         ),
         Concern::Path | Concern::Step => format!(
-            "the run may have taken another path, on which {steps} happened. It will not ask again. Retry if the \
-             services have no effect that its journal lacks, apart from the steps that it is sure to repeat. Otherwise \
-             settle it by hand and abandon it"
+            "the run may have taken another path, on which {steps} happened. {COMPARE}. Otherwise settle it by hand and \
+             abandon it"
         ),
         Concern::Undo => format!(
-            "the run may have been undone since, and no check can rule that out. Look up {steps}: retry if the run's \
-             effects stand. Otherwise {otherwise}"
+            "the run may have been undone since, and no check can rule that out for {steps}. {COMPARE}. Otherwise \
+             {otherwise}"
         ),
         Concern::Missing => format!(
             "the check of {steps} no longer finds its effect, so the run was probably undone. Retry to continue \
@@ -94,7 +95,7 @@ fn message(at: &Situation<'_>, concern: Concern, steps: &[&str]) -> String {
         ),
         Concern::Twice => format!(
             "the run sent {steps}, or its undo, without knowing of that, and may have repeated a lost request. Look for \
-             a second effect, also under the same `once` or `exclusive` key. Correct it by hand, and then retry to continue"
+             a second effect, also under the same `once` or `exclusive` key. Correct it by hand. {COMPARE}"
         ),
         Concern::Claim => format!(
             "another run may have sent {steps} with the same `once` key since. Retry if the service has no effect for \

@@ -9,7 +9,7 @@
 use super::Advice;
 
 macro_rules! codes {
-    ($($code:ident = $name:literal, $use:ident, $problem:literal $(, ask: $ask:literal, look_up: $look_up:literal, decide: $decide:literal)?;)*) => {
+    ($($code:ident = $name:literal, $use:ident, $problem:literal $(, ask: $ask:expr, look_up: $look_up:expr, decide: $decide:expr)?;)*) => {
         /// An error code of the engine.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         #[non_exhaustive]
@@ -53,10 +53,18 @@ macro_rules! codes {
     (@reserved) => { true };
     (@shared) => { false };
     (@advice) => { None };
-    (@advice $ask:literal, $look_up:literal, $decide:literal) => {
+    (@advice $ask:expr, $look_up:expr, $decide:expr) => {
         Some(Advice { question: $ask, look_up: $look_up, decide: $decide })
     };
 }
+
+/// The advice of three reviews after a restore. A run opens at most one of them, so each asks for the same comparison.
+const COMPARISON: Advice = Advice {
+    question: "Do the services' records agree with this run?",
+    look_up: "all effects of the run, and of the runs that it starts",
+    decide: "`retry` if no effect exists twice, none was undone unless the journal says so, and each is in the journal \
+             or is one that the run is sure to repeat",
+};
 
 codes! {
     // Idempotency keys.
@@ -189,15 +197,9 @@ codes! {
         decide: "send the lost signal again, which closes the review unless the run is cancelled or paused. If the run \
                  went no further, `retry` lets it stop";
     RestoredPath = "restored_path", reserved, "may have taken another path in the lost period",
-        ask: "Does this run's journal account for all its effects at the services?",
-        look_up: "all effects of the run and of the runs that it starts. Another result, signal or input may have led \
-                  to other steps or keys",
-        decide: "`retry` if the services have no effect that the journal lacks, apart from the steps that the run is \
-                 sure to repeat";
+        ask: COMPARISON.question, look_up: COMPARISON.look_up, decide: COMPARISON.decide;
     RestoredUndo = "restored_undo", reserved, "may have been undone in the lost period",
-        ask: "Do this run's effects still exist at the services?",
-        look_up: "the effects that the message names",
-        decide: "`retry` if they stand, otherwise `compensate` if it is offered";
+        ask: COMPARISON.question, look_up: COMPARISON.look_up, decide: COMPARISON.decide;
     RestoredMissing = "restored_missing", reserved, "was probably undone in the lost period",
         ask: "Was this run undone before the restore?",
         look_up: "the effect that its check no longer finds",
@@ -207,9 +209,7 @@ codes! {
         look_up: "the effect. The undo's key has expired or is used up",
         decide: "`retry` if the effect stands, otherwise `mark-undone`";
     RestoredTwice = "restored_twice", reserved, "may have repeated a request of the lost period",
-        ask: "Does any of this run's effects exist twice?",
-        look_up: "a second effect of the steps or undos that it sent before it knew of the loss",
-        decide: "correct a second effect by hand, and `retry`";
+        ask: COMPARISON.question, look_up: COMPARISON.look_up, decide: COMPARISON.decide;
     RestoredOnce = "restored_once", reserved, "may repeat a once-only step of the lost period",
         ask: "Does the service already have an effect for this run's `once` key?",
         look_up: "an effect of another run with the same `once` key",

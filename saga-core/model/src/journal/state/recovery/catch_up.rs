@@ -77,4 +77,14 @@ impl CatchUp {
     pub(crate) fn has_dismissed(&self, concern: Concern) -> bool {
         self.dismissed.contains(&(concern, None))
     }
+
+    /// Returns whether a person has answered this concern. For three of them, the person compares all effects of the run
+    /// with the services, so the answer to one is the answer to the others.
+    pub(crate) fn has_answered(&self, concern: Concern) -> bool {
+        const COMPARISONS: [Concern; 3] = [Concern::Path, Concern::Undo, Concern::Twice];
+        if COMPARISONS.contains(&concern) {
+            return COMPARISONS.into_iter().any(|other| self.has_dismissed(other));
+        }
+        self.has_dismissed(concern)
+    }
 }
