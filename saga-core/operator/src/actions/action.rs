@@ -102,10 +102,11 @@ pub enum OperatorAction {
     /// up or review what they may have done. If in doubt, choose an earlier time. With shards, use the restored shard's
     /// own store.
     StartRecovery { since: Timestamp },
-    /// Confirms that no call of this saga repeats a `once` key that another call used in the lost period. Its runs then
-    /// open no further `restored_once` reviews.
+    /// Confirms that the lost signals of this saga are repeated unchanged, that none of its calls repeats a `once` key that
+    /// another call used in the lost period, and that this period was not restored before. Its runs then open no further
+    /// reviews about those things.
     TrustClaims { saga: String },
-    /// Confirms that every lost signal, answer and cancel was sent again, and that the missing runs were reconciled.
+    /// Confirms that every lost signal, answer and cancel was sent again, and each lost start repeated or settled by hand.
     /// Timeouts and `once` steps then need no review. Waiting runs still recover when they are due.
     ///
     /// Without `force`, it is refused while other restored runs are behind: they may still repeat signals or claims.

@@ -8,7 +8,7 @@ use super::batches::{MAX_RUNS, offers};
 use super::interventions::AuditPosition;
 use super::retry_now::QUARANTINED;
 use crate::rules::restart::{origin_refusal, state_refusal};
-use crate::views::{meaning_of_retry, proposal_name};
+use crate::views::{confirmed_by_retry, proposal_name};
 use crate::{Operator, Refusal, open_states};
 use saga_engine::{ClientError, storage::codec};
 use saga_model::decide::State;
@@ -396,8 +396,8 @@ impl Builder<'_> {
                 (Some(proposal.action), format!("{name}, proposed by {}: {}", proposal.by, cut(&proposal.note)))
             }
             (action, _) if let Some(concern) = concern => {
-                let meaning = match action {
-                    Some(Action::Retry) => meaning_of_retry(concern),
+                let meaning = match (action, confirmed_by_retry(concern)) {
+                    (Some(Action::Retry), Some(confirmed)) => confirmed,
                     _ => "It may have effects that its journal lacks, and those stay.",
                 };
                 (action, format!("in review (`{}`). {}", concern.code().name(), meaning.trim_end_matches('.')))

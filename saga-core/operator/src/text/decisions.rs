@@ -2,10 +2,12 @@
 //!
 //! The second part puts the decision's forecast into words. No rule about what a run does belongs here.
 
+use crate::views::confirmed_by_retry;
 use crate::{DecisionPreview, ReviewView};
 use saga_model::decide::{Forecast, RunFate, StepFate};
 use saga_model::exchange::Code;
 use saga_model::journal::{Action, QUARANTINE_REVIEW, Reason, Violation};
+use saga_model::recovery::Concern;
 
 /// The wording of a decision.
 #[derive(Debug, Clone)]
@@ -101,24 +103,12 @@ fn statement(review: &ReviewView, action: Action) -> Wording {
         (_, Action::MarkApplied) => ("Applied", "The effect exists, with the result that you enter."),
         (_, Action::MarkNotApplied) => ("Not applied", "The effect does not exist."),
         (_, Action::MarkUndone) => ("Undone by hand", "The effect no longer exists."),
-        (_, Action::Retry) if let Some(confirmed) = confirmed_by_retry(review) => ("Checked", confirmed),
+        (_, Action::Retry) if let Some(confirmed) = Concern::of(&review.last).and_then(confirmed_by_retry) => {
+            ("Checked", confirmed)
+        }
         _ => return NOTHING,
     };
     Wording { short, long }
-}
-
-/// Returns the fact that a person confirms by retrying a review after a restore.
-fn confirmed_by_retry(review: &ReviewView) -> Option<&'static str> {
-    Some(match Code::of(&review.last)? {
-        Code::RestoredStop => "You confirm that no signal was lost, and that the run got no further.",
-        Code::RestoredPath | Code::RestoredUndo | Code::RestoredTwice => {
-            "You confirm that the services agree with the run: no effect was doubled or undone, and none will be left behind."
-        }
-        Code::RestoredMissing => "You accept that the effect no longer exists.",
-        Code::RestoredUndoKey => "You confirm that the effect was not undone yet.",
-        Code::RestoredOnce => "You confirm that the service has no effect for this `once` key.",
-        _ => return None,
-    })
 }
 
 fn about_step(review: &ReviewView, action: Action, forecast: &Forecast) -> Wording {

@@ -58,7 +58,7 @@ pub use lists::UndeliveredPlace;
 pub use messages::MessageDetails;
 pub use names::{RunNames, call_name, started_by};
 pub use overview::{MAX_SHOWN_COUNT, Overview};
-pub(crate) use recovery::meaning_of_retry;
+pub(crate) use recovery::confirmed_by_retry;
 pub use recovery::{RecoveryView, UnguardedRun};
 pub use results::RequestState;
 pub(crate) use results::request_id;

@@ -112,23 +112,19 @@ impl RecoveryView {
     }
 }
 
-/// Returns what a person states by retrying a review of a whole run, and what follows.
-pub(crate) fn meaning_of_retry(concern: Concern) -> &'static str {
-    match concern {
-        Concern::Stop => {
-            "You confirm that no signal was lost, and that the run got no further. Its time limit or cancel then \
-             applies, which may undo the run."
+/// Returns the fact that a person confirms by retrying a review after a restore, if that confirms any.
+pub(crate) fn confirmed_by_retry(concern: Concern) -> Option<&'static str> {
+    Some(match concern {
+        Concern::Step => return None,
+        Concern::Stop => "You confirm that no signal was lost, and that the run got no further.",
+        Concern::Path | Concern::Undo | Concern::Twice => {
+            "You confirm that the services agree with the run: no effect was doubled or undone, and none will be left \
+             behind."
         }
-        Concern::Path | Concern::Step => {
-            "You confirm that the run will leave no lost effect behind. It continues, with its undos if it is \
-             being undone."
-        }
-        Concern::Undo => "You confirm that the run's effects were not undone. The run continues.",
-        Concern::Missing => "The run continues without the effect that its check no longer finds.",
-        Concern::UndoKey => "You confirm that the effect was not undone yet. The run sends the undo.",
-        Concern::Twice => "You confirm that no effect exists twice, or that you have corrected it. The run continues.",
-        Concern::Claim => "You confirm that the service has no effect for this `once` key. The run sends the step.",
-    }
+        Concern::Missing => "You accept that the effect no longer exists.",
+        Concern::UndoKey => "You confirm that the effect was not undone yet.",
+        Concern::Claim => "You confirm that the service has no effect for this `once` key.",
+    })
 }
 
 impl Operator {
