@@ -7,7 +7,7 @@ use crate::layout;
 use axum::response::IntoResponse;
 use maud::html;
 use saga_core::store::{Page, ReviewQuery};
-use saga_operator::{Code, FailingRuns, ReviewView};
+use saga_operator::FailingRuns;
 
 const OLDEST_REVIEWS: u32 = 5;
 
@@ -22,8 +22,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
     let now = operator.client().now().await?;
     let FailingRuns { causes, retrying, .. } = operator.failing_runs(None, None).await?;
     let open_reviews = reviews::count(&context, all_reviews.clone()).await?;
-    let mut oldest = operator.query_reviews(all_reviews.clone(), Page::first(OLDEST_REVIEWS)).await?;
-    oldest.iter_mut().for_each(shorten_message);
+    let oldest = operator.query_reviews(all_reviews.clone(), Page::first(OLDEST_REVIEWS)).await?;
     let rewinds = reviews::rewinds_to_approve(&context, &all_reviews).await?;
     let workers = store.workers().await?.len();
     let quarantined = operator.quarantined(Page::first(1)).await?;
@@ -72,14 +71,4 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
         }
     };
     Ok(layout::page(&context, "Overview", &content).into_response())
-}
-
-/// The engine's own message about a stopped run is a paragraph, which the review's page has. A row gets its short phrase.
-fn shorten_message(review: &mut ReviewView) {
-    if review.is_blocking()
-        && let Some(code) = Code::of(&review.last)
-        && code.is_reserved()
-    {
-        review.last.message = format!("It {}", code.problem().replace('`', ""));
-    }
 }

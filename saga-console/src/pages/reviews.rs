@@ -14,8 +14,8 @@ use saga_core::journal::Reason;
 use saga_core::operator::{Answer, ReviewView, Right};
 use saga_core::store::{ReviewFilter, ReviewQuery};
 use saga_core::{RunId, Timestamp};
-use saga_operator::SKIP;
 use saga_operator::text::status_first;
+use saga_operator::{Code, SKIP};
 
 /// The largest number of reviews that a page counts, because counting reads them.
 const MAX_COUNT: u64 = 5_000;
@@ -206,9 +206,17 @@ pub(crate) async fn list_table(
     })
 }
 
+/// The engine's own message about a stopped run is a paragraph, which the review's page has. A row gets its short phrase.
+fn short_message(review: &ReviewView) -> String {
+    match Code::of(&review.last) {
+        Some(code) if code.is_reserved() && review.is_blocking() => format!("It {}", code.problem()),
+        _ => status_first(&review.last.message),
+    }
+}
+
 fn cells(context: &RequestContext, review: &ReviewView, name: &str, now: Timestamp) -> Markup {
     let last = &review.last;
-    let message = status_first(&review.last.message);
+    let message = short_message(review);
     html! {
         td.age data-label="Open for" { (display::age(review.opened, now)) }
         td.what {
