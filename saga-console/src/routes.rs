@@ -4,8 +4,8 @@ use crate::batch_state::{BatchPreviews, RunningBatches};
 use crate::duplicate_forms::deduplicate;
 use crate::pages::breakers;
 use crate::pages::{
-    amounts, audit, batches, download, failures, health, messages, overview, restart, review, review_actions, reviews,
-    rewind, rights, run, run_actions, runbooks, runs, sagas, schedules, search, signal, start,
+    amounts, audit, batches, download, failures, health, messages, overview, recovery, restart, review, review_actions,
+    reviews, rewind, rights, run, run_actions, runbooks, runs, sagas, schedules, search, signal, start,
 };
 use crate::state::{Colleagues, ConsoleState, Logout};
 use crate::submissions::Submissions;
@@ -100,6 +100,9 @@ impl Console {
             .route("/breakers", get(breakers::list))
             .route("/breakers/open", post(breakers::open))
             .route("/breakers/close", post(breakers::close))
+            .route("/recovery", get(recovery::checklist::show))
+            .route("/recovery/trust", post(recovery::checklist::trust))
+            .route("/recovery/finish", get(recovery::finish::form).post(recovery::finish::finish))
             .route("/sagas", get(sagas::list))
             .route("/sagas/pause", post(sagas::pause))
             .route("/sagas/resume", post(sagas::resume))

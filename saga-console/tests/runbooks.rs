@@ -12,8 +12,18 @@ async fn pages_link_to_runbooks_that_name_pages_of_the_book() {
     let shop = shop().await;
     let run = format!("/runs/{}", shop.engine.start(reminder("a".to_owned())).await.unwrap().id());
     let runbooks = get(&shop.app, "vera viewer", "/runbooks").await.text;
-    for path in ["/", "/breakers", "/failures", "/batches", "/batches/new", "/health", "/messages", "/schedules", &run]
-    {
+    for path in [
+        "/",
+        "/breakers",
+        "/failures",
+        "/batches",
+        "/batches/new",
+        "/health",
+        "/recovery",
+        "/messages",
+        "/schedules",
+        &run,
+    ] {
         let page = get(&shop.app, "vera viewer", path).await.text;
         let [id] = between(&page, "href=\"/runbooks#", "\"")[..] else { panic!("{path} has no link: {page}") };
         assert!(runbooks.contains(&format!("id=\"{id}\"")), "{path} links to {id}");

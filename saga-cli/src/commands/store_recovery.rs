@@ -8,7 +8,8 @@ use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::operator::{Operator, OperatorAction, RecoveryView};
 use saga_operator::text::{
-    FINISH_RECOVERY, START_RECOVERY, TRUST_CLAIMS, concern, counted, recovery_command, recovery_steps, run_count,
+    AFTER_THE_FINISH, FINISH_RECOVERY, START_RECOVERY, TRUST_CLAIMS, concern, counted, recovery_command,
+    recovery_steps, run_count,
 };
 use serde_json::json;
 
@@ -28,7 +29,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &RecoveryCommand, sc
             OperatorAction::FinishRecovery { force: *force, compared: *compared },
             reason,
             "finish the recovery".to_owned(),
-            FINISH_RECOVERY,
+            &*format!("{FINISH_RECOVERY}\n{AFTER_THE_FINISH}"),
         ),
         RecoveryCommand::Dismiss { reason } => {
             let meaning = "You confirm that the new server has every commit of the old one.";

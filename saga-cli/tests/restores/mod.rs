@@ -165,6 +165,57 @@ async fn the_overview_shows_a_recovery_and_links_to_its_runs() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_recovery_is_ticked_off_and_finished_in_the_browser() {
+    skip_without!(Chromium, NpmPackages);
+    let company = Company::open().await;
+    let engine = Engine::builder(company.store.clone(), company.bank.clone()).saga::<wage>().start().await.unwrap();
+    let _ = engine.start(wage()).key("march").await.unwrap().outcome().await.unwrap();
+    expect(&company, ADMIN, "recovery start --since 2020-01-01 --reason r --yes", 0, "");
+    let browser = open(&company, ADMIN).await;
+    browser.open("/").await;
+    browser.click(".recovery a.offer").await;
+    browser.wait_for_text("Do not repeat a start").await;
+    browser.click(".checklist summary").await;
+    browser.click("option[value=wage]").await;
+    browser.write("[name=why]", "one run for each month").await;
+    browser.click(".checklist button").await;
+    browser.wait_for_text("wage is trusted").await;
+    browser.check_page("recovery-checklist").await;
+
+    browser.click("a[href$=finish]").await;
+    browser.wait_for_text("march").await;
+    browser.check_page("recovery-finish").await;
+    for name in ["starts", "cancels", "signals", "compared"] {
+        browser.click(&format!("[name={name}]")).await;
+    }
+    browser.write("[name=why]", "nothing was lost").await;
+    browser.click("button.danger").await;
+    browser.wait_for_text("Take a new backup").await;
+    assert!(company.records("finish_recovery").await.pop().unwrap().deed.detail.ends_with("compared: 1"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_console_finishes_only_a_recovery_that_a_person_has_seen_and_ticked_off() {
+    let company = Company::open().await;
+    let admin = company.operator(ADMIN);
+    let start = async || {
+        assert!(admin.start_recovery(company.client.now().await.unwrap(), "restored").await.unwrap().is_accepted());
+        admin.recoveries().await.unwrap()[0].until
+    };
+    let finish = async |user: &str, until, ticks: &str| {
+        company.page(user, &format!("POST /recovery/finish until={until}&why=r&{ticks}")).await
+    };
+    let all = "starts=yes&cancels=yes&signals=yes";
+    let (first, second) = (start().await, start().await);
+    assert!(finish(ADMIN, first, all).await.text.contains("the lost period has changed"));
+    assert!(finish(ADMIN, second, "starts=yes").await.text.contains("tick off each statement"));
+    assert_eq!(finish("anna/approver//", second, all).await.status, 403);
+    assert_eq!(admin.recoveries().await.unwrap()[0].finished, None);
+    assert_eq!(finish(ADMIN, second, all).await.status, 303);
+    assert!(admin.recoveries().await.unwrap()[0].finished.is_some());
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn only_an_admin_of_the_whole_store_starts_and_finishes_a_recovery() {
     const SAM: &str = "sam/admin/acme/";
     let company = Company::open().await;

@@ -16,7 +16,7 @@ mod graph_layout;
 pub(crate) mod health;
 pub(crate) mod messages;
 pub(crate) mod overview;
-mod recovery;
+pub(crate) mod recovery;
 mod requested_review;
 pub(crate) mod restart;
 mod retry_now;

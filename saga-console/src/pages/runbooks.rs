@@ -6,6 +6,8 @@
 use crate::context::RequestContext;
 use crate::{display, layout};
 use maud::{Markup, html};
+use saga_core::journal::QUARANTINE_REVIEW;
+use saga_core::operator::ReviewView;
 
 /// The steps for one kind of trouble.
 pub(crate) struct Runbook {
@@ -47,6 +49,19 @@ pub(crate) const STALLED_RUN: Runbook = Runbook {
         "If it waits for a `once` or an `exclusive` key, look at the run that holds the key.",
     ],
     book_page: "Stalled runs",
+};
+
+pub(crate) const REVIEW: Runbook = Runbook {
+    id: "review",
+    title: "A review is open",
+    start: ("/reviews", "the list of reviews"),
+    steps: &[
+        "Read the review's question, and look the answer up at the service. Use the link, the key or the inputs on its page.",
+        "Choose the decision that states what you have found. Its button says what the run does then.",
+        "Give your evidence as the reason. If you cannot tell, decide nothing: add a note, or escalate the review.",
+        "Abandon a run only if no other decision fits. Its effects then remain, and you have to settle them by hand.",
+    ],
+    book_page: "Reviews",
 };
 
 pub(crate) const BATCH: Runbook = Runbook {
@@ -102,22 +117,27 @@ pub(crate) const MESSAGE: Runbook = Runbook {
 pub(crate) const RESTORE: Runbook = Runbook {
     id: "restore",
     title: "The store has lost commits",
-    start: ("/", "the overview"),
+    start: ("/recovery", "the recovery's checklist"),
     steps: &[
         "After a restore, run `saga recovery start` before you start the workers.",
-        "Run `saga recovery trust` for each saga whose signals will be repeated unchanged, and whose `once` key is its \
+        "Trust each saga whose signals will be repeated unchanged, and whose `once` key is its \
          run key. Skip this if you have restored the same period before.",
         "Repeat the lost starts from your log, then the cancels, and then the signals. Do not repeat a start unless the \
-         store derives run IDs, which `saga store keys` shows.",
+         store derives run IDs, which the checklist shows.",
         "Decide each review on its own page, with the services' records.",
-        "Run `saga recovery finish`, and take a new backup. Reconcile when the statements arrive.",
+        "Finish the recovery, and take a new backup. Reconcile when the statements arrive.",
     ],
     book_page: "Backup and restore",
 };
 
-const ALL: [&Runbook; 7] = [&OUTAGE, &STALLED_RUN, &BATCH, &QUARANTINE, &SCHEDULE, &MESSAGE, &RESTORE];
+const ALL: [&Runbook; 8] = [&OUTAGE, &STALLED_RUN, &REVIEW, &BATCH, &QUARANTINE, &SCHEDULE, &MESSAGE, &RESTORE];
 
 impl Runbook {
+    /// Returns the runbook for a review.
+    pub(crate) fn of(review: &ReviewView) -> &'static Runbook {
+        if review.review == QUARANTINE_REVIEW { &QUARANTINE } else { &REVIEW }
+    }
+
     /// Renders the link to this runbook.
     pub(crate) fn link(&self, context: &RequestContext) -> Markup {
         html! { a.runbook href={ (context.url("/runbooks")) "#" (self.id) } title=(self.title) { "Runbook" } }

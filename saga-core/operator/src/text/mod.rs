@@ -23,7 +23,10 @@ pub use files::{decode_file, decode_utf16};
 pub use guidance::{Guidance, guidance};
 pub use humantime::parse_duration;
 pub use key_policy::key_policy;
-pub use recovery::{FINISH_RECOVERY, START_RECOVERY, TRUST_CLAIMS, concern, recovery_command, recovery_steps};
+pub use recovery::{
+    AFTER_THE_FINISH, FINISH_RECOVERY, START_RECOVERY, TRUST_CLAIMS, backfill_steps, concern, recovery_command,
+    recovery_steps,
+};
 pub use saga_model::escape::{escape_controls, escape_json};
 #[cfg(feature = "schedules")]
 pub use schedules::{DELETE_SCHEDULE, missed, overlap};

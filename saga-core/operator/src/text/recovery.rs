@@ -15,9 +15,12 @@ pub const TRUST_CLAIMS: &str = "You confirm that the lost signals of this saga a
 
 /// The statement that a person makes by finishing a recovery.
 pub const FINISH_RECOVERY: &str = "You confirm that every signal, answer and cancel of the lost period was sent again, that \
-    every lost start was repeated or settled by hand, and that the unguarded runs were compared with the services.\n\
-    From now on, a missing signal counts as never sent, so a timeout can undo its run without a review. A `once` step is \
-    sent if the store has no claim for it, and a lost start that is repeated gets new keys. Open reviews stay open.";
+    every lost start was repeated or settled by hand, and that the unguarded runs were compared with the services.";
+
+/// The consequences of finishing a recovery.
+pub const AFTER_THE_FINISH: &str = "From then on, a missing signal counts as never sent, so a timeout can undo its run \
+    without a review. A `once` step is sent if the store has no claim for it, and a lost start that is repeated gets new \
+    keys. Open reviews stay open.";
 
 /// Returns the problem of an error code, as a phrase that follows "the run", if the code is one of a recovery.
 pub fn concern(code: &str) -> Option<&'static str> {
@@ -67,18 +70,24 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
             "List the runs that may have acted before their workers knew of the loss: `{saga} recovery unguarded`. \
              They may have no review, so compare them with the services' records."
         ));
-        steps.extend(recovery.skippable_times.iter().map(|times| {
-            let name = &times.schedule;
-            let first = times.first;
-            let last = times.last;
-            format!(
-                "A schedule may now skip times from {first} to {last} that it had run. Recover each such run under its \
-                 original keys: `{saga} schedule backfill --from TIME --to TIME --reason TEXT -- {}`. Leave out a time \
-                 that was backfilled in the lost period: its run had other keys, so its effects would be doubled.",
-                shell_word(name)
-            )
-        }));
+        steps.extend(backfill_steps(recovery));
         steps.push(format!("Confirm all this with `{saga} recovery finish --reason TEXT`."));
+    }
+    steps
+}
+
+/// Returns a task for each schedule that may now skip times which it had run.
+pub fn backfill_steps(recovery: &RecoveryView) -> Vec<String> {
+    let saga = recovery_command(recovery);
+    let mut steps = Vec::new();
+    for times in &recovery.skippable_times {
+        let (first, last) = (times.first, times.last);
+        steps.push(format!(
+            "A schedule may now skip times from {first} to {last} that it had run. Recover each such run under its \
+             original keys: `{saga} schedule backfill --from TIME --to TIME --reason TEXT -- {}`. Leave out a time \
+             that was backfilled in the lost period: its run had other keys, so its effects would be doubled.",
+            shell_word(&times.schedule)
+        ));
     }
     steps
 }
