@@ -91,7 +91,9 @@ async fn a_review_asks_the_question_of_its_code_or_else_of_its_reason() {
     for text in shown(&company, run).await {
         assert_has(&text, &["Can this step succeed if it is sent again?"]);
     }
+    assert_has(&shown(&company, run).await[0], &["/runbooks#review"]);
     let (company, _worker, run) = bill_after_a_restore().await;
+    assert_has(&company.page(ADMIN, "GET /reviews").await.text, &["It may repeat a once-only step"]);
     for text in shown(&company, run).await {
         assert_has(&text, &["Does the service already have an effect for this run's ", "Restored runs"]);
     }

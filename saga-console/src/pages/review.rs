@@ -4,6 +4,7 @@ use super::decision_forms::{ReviewForms, decisions};
 use super::review_facts::{once_keys, signals_and_steps};
 use super::review_plans::ReviewPlans;
 use super::reviews::{status_badge, title};
+use super::runbooks::Runbook;
 use super::steps::{failure, phase};
 use super::undo_preview::UndoPreview;
 use crate::components::{self, FormError};
@@ -95,7 +96,7 @@ pub(crate) async fn page(
         div #decision-status data-live { @if let Some(carried_out) = &carried_out { (decision_status(context, view, carried_out, was_skipped)) } }
         div #outcome data-live { (outcome(step, carried_out.as_ref())) }
         div #notices data-live {
-            @if let Some(guidance) = guidance(view) { (question(&guidance)) }
+            @if let Some(guidance) = guidance(view) { (question(context, view, &guidance)) }
             @if let Some(warning) = &warning { p.notice.warn { (display::message(warning)) } }
             @if let Some(holder) = holder { p.notice { "Before you decide, check " a href=(context.run_url(holder)) { "the run that holds the claim" } "." } }
             (warnings(context, run_page, view, failed, now))
@@ -112,13 +113,13 @@ pub(crate) async fn page(
 }
 
 /// Renders the review's question with its runbook. The book has no fixed address, so its page is only named.
-fn question(guidance: &Guidance) -> Markup {
+fn question(context: &RequestContext, view: &ReviewView, guidance: &Guidance) -> Markup {
     html! {
         section #question .notice aria-label="The question" {
             h2 { (display::message(guidance.question)) }
             div { b { "Look up " } (display::message(guidance.look_up)) "." }
             div { b { "Then " } (display::message(guidance.decide)) "." }
-            div.hint { "The typed-sagas book has the details in " cite { (guidance.runbook) } "." }
+            div.hint { (Runbook::of(view).link(context)) " The typed-sagas book has the details in " cite { (guidance.runbook) } "." }
         }
     }
 }
