@@ -39,7 +39,6 @@ type Rejection = &'static str;
 /// The counts of a run before an entry, which show what the entry has added.
 #[derive(Clone, Copy)]
 struct Before {
-    calls: usize,
     results: usize,
     /// The size in memory of the entry's own call.
     call_size: usize,
@@ -50,8 +49,7 @@ impl Run {
     /// the run unchanged.
     pub fn apply(&mut self, entry: &Entry, at: Timestamp) -> Result<(), Broken> {
         let sequence = self.next_sequence();
-        let before =
-            Before { calls: self.calls.len(), results: self.settled_calls().len(), call_size: self.call_size(entry) };
+        let before = Before { results: self.settled_calls().len(), call_size: self.call_size(entry) };
         let reject = |why| Broken::Foreign { sequence, kind: entry.kind(), why };
         self.admit(entry).map_err(reject)?;
         self.transition(entry, at).map_err(reject)?;
