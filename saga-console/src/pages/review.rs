@@ -119,7 +119,7 @@ fn question(context: &RequestContext, view: &ReviewView, guidance: &Guidance) ->
             h2 { (display::message(guidance.question)) }
             div { b { "Look up " } (display::message(guidance.look_up)) "." }
             div { b { "Then " } (display::message(guidance.decide)) "." }
-            div.hint { (Runbook::of(view).link(context)) " The typed-sagas book has the details in " cite { (guidance.runbook) } "." }
+            p.hint { "New to this? Read the " (Runbook::of(view).link(context)) ". The typed-sagas book has the details in " cite { (guidance.runbook) } "." }
         }
     }
 }
