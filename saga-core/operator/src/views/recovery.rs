@@ -117,10 +117,8 @@ pub(crate) fn confirmed_by_retry(concern: Concern) -> Option<&'static str> {
     Some(match concern {
         Concern::Step => return None,
         Concern::Stop => "You confirm that no signal was lost, and that the run got no further.",
-        Concern::Path | Concern::Undo | Concern::Twice => {
-            "You confirm that the services agree with the run: no effect was doubled or undone, and none will be left \
-             behind."
-        }
+        Concern::Path | Concern::Undo => "You confirm that no effect was undone, and that none will be left behind.",
+        Concern::Twice => "You confirm that no effect exists twice, or that you have corrected it.",
         Concern::Missing => "You accept that the effect no longer exists.",
         Concern::UndoKey => "You confirm that the effect was not undone yet.",
         Concern::Claim => "You confirm that the service has no effect for this `once` key.",

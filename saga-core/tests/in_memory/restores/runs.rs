@@ -73,7 +73,7 @@ async fn a_polling_run_asks_about_its_path_once() {
     site.client().start(polling()).await.unwrap();
     site.lose(work(site.builder().saga::<polling>())).await;
     work(site.builder().saga::<polling>()).await;
-    assert!(site.reviews().await[0].last.message.contains("It will not ask again"));
+    assert!(site.reviews().await[0].last.message.contains("It asks this only once"));
     site.decide("restored_path", Decision::Retry).await;
     work(site.builder().saga::<polling>()).await;
     site.books().is_cheap = true;

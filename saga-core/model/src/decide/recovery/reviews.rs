@@ -13,7 +13,7 @@ use crate::run::CallNumber;
 const MAX_NAMES: usize = 8;
 
 /// The advice of the reviews in which a person compares the whole run with the services.
-const COMPARE: &str = "Retry if the services agree with the run. It will not ask again";
+const COMPARE: &str = "Retry if the services agree with the run. It asks this only once";
 
 /// Asks a person about these steps or sagas. Passes if there are none, or if a person has answered the concern.
 pub(super) fn about<'a>(
@@ -95,7 +95,7 @@ fn message(at: &Situation<'_>, concern: Concern, steps: &[&str]) -> String {
         ),
         Concern::Twice => format!(
             "the run sent {steps}, or its undo, without knowing of that, and may have repeated a lost request. Look for \
-             a second effect, also under the same `once` or `exclusive` key. Correct it by hand. {COMPARE}"
+             a second effect, also under the same `once` or `exclusive` key. Correct it by hand, and then retry to continue"
         ),
         Concern::Claim => format!(
             "another run may have sent {steps} with the same `once` key since. Retry if the service has no effect for \

@@ -15,7 +15,7 @@ use crate::run::CallNumber;
 
 /// Passes if the unguarded requests and choices were harmless, or a person has reviewed them.
 pub(super) fn require_review(at: &Situation<'_>, state: &CatchUp) -> Precondition {
-    if !state.has_answered(Concern::Twice) {
+    if !state.has_dismissed(Concern::Twice) {
         reviews::about(at, state, Concern::Twice, unsafe_requests(at, state))?;
     }
     review_choices(at, state)

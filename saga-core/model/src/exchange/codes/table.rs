@@ -58,12 +58,12 @@ macro_rules! codes {
     };
 }
 
-/// The advice of three reviews after a restore. A run opens at most one of them, so each asks for the same comparison.
+/// The advice of two reviews after a restore. A run opens at most one of them, so both ask for the same comparison.
 const COMPARISON: Advice = Advice {
     question: "Do the services' records agree with this run?",
     look_up: "all effects of the run, and of the runs that it starts",
-    decide: "`retry` if no effect exists twice, none was undone unless the journal says so, and each is in the journal \
-             or is one that the run is sure to repeat",
+    decide: "`retry` if none was undone unless the journal says so, and each is in the journal or is one that the run is \
+             sure to repeat",
 };
 
 codes! {
@@ -209,7 +209,9 @@ codes! {
         look_up: "the effect. The undo's key has expired or is used up",
         decide: "`retry` if the effect stands, otherwise `mark-undone`";
     RestoredTwice = "restored_twice", reserved, "may have repeated a request of the lost period",
-        ask: COMPARISON.question, look_up: COMPARISON.look_up, decide: COMPARISON.decide;
+        ask: "Does any of this run's effects exist twice?",
+        look_up: "a second effect of the steps or undos that it sent before it knew of the loss",
+        decide: "correct a second effect by hand, and `retry`";
     RestoredOnce = "restored_once", reserved, "may repeat a once-only step of the lost period",
         ask: "Does the service already have an effect for this run's `once` key?",
         look_up: "an effect of another run with the same `once` key",

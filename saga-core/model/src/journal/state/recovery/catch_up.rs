@@ -78,13 +78,12 @@ impl CatchUp {
         self.dismissed.contains(&(concern, None))
     }
 
-    /// Returns whether a person has answered this concern. For three of them, the person compares all effects of the run
-    /// with the services, so the answer to one is the answer to the others.
+    /// Returns whether a person has answered this concern. For the path and for an undo, the person compares all effects
+    /// of the run with the services, so the answer to one is the answer to the other.
     pub(crate) fn has_answered(&self, concern: Concern) -> bool {
-        const COMPARISONS: [Concern; 3] = [Concern::Path, Concern::Undo, Concern::Twice];
-        if COMPARISONS.contains(&concern) {
-            return COMPARISONS.into_iter().any(|other| self.has_dismissed(other));
+        match concern {
+            Concern::Path | Concern::Undo => self.has_dismissed(Concern::Path) || self.has_dismissed(Concern::Undo),
+            _ => self.has_dismissed(concern),
         }
-        self.has_dismissed(concern)
     }
 }
