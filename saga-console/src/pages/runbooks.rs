@@ -122,7 +122,7 @@ pub(crate) const RESTORE: Runbook = Runbook {
         "After a restore, run `saga recovery start` before you start the workers.",
         "Trust each saga whose signals will be repeated unchanged, and whose `once` key is its \
          run key. Skip this if you have restored the same period before.",
-        "Repeat the lost starts from your log, then the cancels, and then the signals. Do not repeat a start unless the \
+        "Repeat the lost starts from your log, then the cancels that were accepted, and then the signals. Do not repeat a start unless the \
          store derives run IDs, which the checklist shows.",
         "Decide each review on its own page, with the services' records.",
         "Finish the recovery, and take a new backup. Reconcile when the statements arrive.",

@@ -111,7 +111,7 @@ fn trust_form(
     }
     let untrusted = store.sagas.difference(&recovery.trusted_sagas).map(|saga| (saga.as_str(), saga));
     html! {
-        p { (display::message("Without the trust, a saga's runs can open a review at each signal, child or `once` step. Trust only a saga whose `once` key is its run key, such as an order's ID.")) }
+        p { (display::message("Without the trust, a saga's runs can open a review at each signal, child or `once` step. Trust only a saga whose `once` key is its run key, such as an order's ID. Do so before you repeat the requests.")) }
         details.offer open[submitted.is_some()] {
             summary { b { (NAME) } small { "Spares its runs those reviews" } }
             form method="post" action=(context.url("/recovery/trust")) {
@@ -129,15 +129,16 @@ fn requests_to_repeat(recovery: &RecoveryView, store: &StoreFacts) -> Markup {
     html! {
         @if store.derives_run_ids {
             p {
-                "From your own log, repeat everything since " (display::time(recovery.since)) ": first the starts, then the "
+                "From your own log, repeat the accepted requests since " (display::time(recovery.since)) ": first the starts, then the "
                 "cancels, and then the signals and answers. A repeated start with a key finds its effects instead of doubling them."
             }
         } @else {
             p {
                 b { "Do not repeat a start:" } " this store does not derive run IDs, so it would double its effects. "
-                "From your own log, repeat the cancels since " (display::time(recovery.since)) ", and then the signals and answers."
+                "From your own log, repeat the accepted cancels since " (display::time(recovery.since)) ", and then the signals and answers."
             }
         }
+        p { "Leave out a request that was refused, such as a cancel that came too late. If a webhook's signature has expired, have its sender send it again." }
         p { (display::message("If a start is not repeated, find its effects with `saga reconcile`, and complete or undo them by hand.")) }
         @for step in backfill_steps(recovery) { p { (display::message(step)) } }
     }

@@ -18,7 +18,7 @@ const TITLE: &str = "Finish the recovery";
 /// What a person has to tick off, as the name of a field and its label.
 const STATEMENTS: [(&str, &str); 3] = [
     ("starts", "Every lost start was repeated, or its effects were settled by hand."),
-    ("cancels", "Every lost cancel was sent again."),
+    ("cancels", "Every lost cancel that had been accepted was sent again."),
     ("signals", "Every lost signal and answer was sent again."),
 ];
 

@@ -52,7 +52,8 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
             ));
         }
         steps.push(
-            "Repeat the starts of the lost period, then its cancels, and then its signals and answers.".to_owned(),
+            "Repeat the starts of the lost period, then its accepted cancels, and then its signals and answers."
+                .to_owned(),
         );
     }
     if !recovery.reviews.is_empty() {
