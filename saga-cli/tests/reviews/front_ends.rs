@@ -131,6 +131,7 @@ async fn a_review_before_a_once_step_shows_its_value_the_input_and_the_earlier_s
         assert_has(text, &["payment", "4711004", &format!("{run}:0:hold")]);
         assert!(!text.contains("DE02-secret"), "{text}");
     }
+    assert_has(&texts[0], &["<h2>Position</h2>"]);
     assert_has(&texts[1], &["payment = 4711004, of `settle`", "42.00 EUR"]);
 }
 

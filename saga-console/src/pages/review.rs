@@ -1,6 +1,7 @@
 //! The page of one review: the evidence, warnings and notes next to the decision forms.
 
 use super::decision_forms::{ReviewForms, decisions};
+use super::diagram;
 use super::review_facts::{once_keys, signals_and_steps};
 use super::review_plans::ReviewPlans;
 use super::reviews::{status_badge, title};
@@ -85,6 +86,9 @@ pub(crate) async fn page(
     let warning = context.operator.review_warning(view).await?;
     let holder = context.operator.claim_holder(view).await?;
     let facts = context.operator.review_facts(&details, view).await?;
+    // A review of the whole run asks whether it may go on, so the person has to see what is still ahead.
+    let is_about_the_run = view.call.is_none() && view.is_blocking();
+    let diagram = if is_about_the_run { context.operator.run_view(run, false).await?.diagram } else { None };
     let run_url = context.run_url(run);
     let content = html! {
         p.crumbs { a href=(context.reviews_url()) { "Reviews" } " / " a href=(run_url) { (view.saga) " " (name) } }
@@ -107,6 +111,9 @@ pub(crate) async fn page(
                 section #notes data-live { (notes(&run_page.deeds, review, now)) }
             }
             section #choices data-live data-length=(version) aria-label="Decisions" { (decisions(&forms)) }
+        }
+        @if let Some(diagram) = &diagram {
+            section { h2 { "Position" } (diagram::draw_run(context, diagram)) }
         }
     };
     Ok(components::form_page(context, &title, &content, form_error))
