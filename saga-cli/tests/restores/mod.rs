@@ -173,7 +173,7 @@ async fn a_recovery_is_ticked_off_and_finished_in_the_browser() {
     expect(&company, ADMIN, "recovery start --since 2020-01-01 --reason r --yes", 0, "");
     let browser = open(&company, ADMIN).await;
     browser.open("/").await;
-    browser.click(".recovery a.offer").await;
+    browser.click(".recovery a.button").await;
     browser.wait_for_text("Do not repeat a start").await;
     browser.click(".checklist summary").await;
     browser.click("option[value=wage]").await;

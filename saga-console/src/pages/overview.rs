@@ -44,7 +44,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
         section #figures data-live {
             (recovery::notices(&context).await?)
             div.figures {
-                (figure("/reviews", open_reviews, "open reviews", causes.iter().any(|cause| cause.review.is_some()), "waiting for a person"))
+                (figure("/reviews", open_reviews.clone(), if open_reviews == "1" { "open review" } else { "open reviews" }, causes.iter().any(|cause| cause.review.is_some()), "waiting for a person"))
                 (figure("/runs?state=retrying", retrying.len().to_string(), "retrying", causes.iter().any(|cause| cause.is_lasting(now)), "runs with a failing step"))
                 (figure("/runs?state=all&within=1h", started, "started", false, &started_caption))
                 (figure("/health", workers.to_string(), if workers == 1 { "worker" } else { "workers" }, workers == 0, "alive and claiming runs"))

@@ -209,7 +209,7 @@ pub(crate) async fn list_table(
 /// The engine's own message about a stopped run is a paragraph, which the review's page has. A row gets its short phrase.
 fn short_message(review: &ReviewView) -> String {
     match Code::of(&review.last) {
-        Some(code) if code.is_reserved() && review.is_blocking() => format!("It {}", code.problem()),
+        Some(code) if code.is_reserved() && review.is_blocking() => format!("It {}", code.problem().replace('`', "")),
         _ => status_first(&review.last.message),
     }
 }

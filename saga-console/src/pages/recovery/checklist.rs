@@ -84,7 +84,8 @@ fn checklist(
             }))
             (item("Finish the recovery", is_finished, &html! {
                 @if is_finished { p { "Take a new backup. When the services' statements arrive, reconcile the lost period." } }
-                @else { (components::action_link(context, &finish, &finish_url, "Finish the recovery", "Tick off what you have repeated and compared")) }
+                @else if let Some(reason) = context.forbidden(&finish) { (components::disabled_action("Finish the recovery", &reason)) }
+                @else { div.buttons { a.button href=(finish_url) { "Tick off and finish\u{2026}" } } }
             }))
         }
     }

@@ -21,7 +21,7 @@ pub(crate) async fn notices(context: &RequestContext) -> PageResult<Markup> {
         @for recovery in recoveries.iter().filter(|recovery| recovery.needs_attention()) {
             div.notice.bad.recovery {
                 (summary(context, recovery))
-                a.offer href=(context.url("/recovery")) { b { "Follow the recovery" } small { "What is done, and what is left to do" } }
+                div.buttons { a.button href=(context.url("/recovery")) { "Follow the recovery" } }
             }
         }
     })
