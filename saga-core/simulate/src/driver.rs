@@ -9,7 +9,7 @@ use super::choice::{Budget, Choice, Schedule};
 use super::chooser::{Chooser, Strategy};
 use super::context::{Context, FIXED_ID};
 use super::events::adoption::Adoptable;
-use super::events::{self, handovers, pauses, restores, sweeps};
+use super::events::{self, crash_loops, handovers, pauses, restores, sweeps};
 use super::fleet::Fleet;
 use super::invariants;
 use super::invariants::base::{self, End};
@@ -255,6 +255,9 @@ impl<'a> Driver<'a> {
                 return Ok(ScheduleEnd::Endless);
             }
             self.fleet.ensure_workers().await?;
+            if crash_loops::retry(&self.context).await.map_err(|error| error.to_string())? {
+                self.fleet.poll_now();
+            }
             let next = if self.context.has_events { self.next_with_events().await } else { Ok(self.next().await) };
             match next.map_err(first_violation)? {
                 Next::End if self.restore_or_recover().await? => self.fleet.poll_now(),

@@ -72,6 +72,8 @@ pub(crate) struct Record {
     pub(crate) new_worker: Option<WorkerId>,
     /// The runs that an old worker has left to another one, until they continue or are quarantined.
     pub(crate) handed_over: BTreeSet<RunId>,
+    /// The runs that are quarantined for a crash loop, until the operator retries them.
+    pub(crate) crash_loops: Vec<RunId>,
     /// The generation whose workers must stop cleanly.
     pub(crate) stopping: Option<Generation>,
     /// The call whose attempt that stop cuts off at the end of a budget, and the length of its run's journal.

@@ -16,7 +16,7 @@ use super::record::{Generation, Killed, Rollout};
 use super::reduction;
 use saga_model::decide::once::{self, ClaimRecord};
 use saga_model::definition::Definition;
-use saga_model::journal::Holder;
+use saga_model::journal::{Holder, Reason};
 use saga_store::backend::{Operation, Outcome};
 use saga_store::registers::families::KNOWN_SERVER;
 use saga_store::wrappers::signatures::*;
@@ -500,6 +500,9 @@ wrap_store!(
                 if matches!(result, Ok(Ok(()))) {
                     context.chooser.trace(|trace| trace.add_quarantine(context.now(), &request));
                     context.record().handed_over.remove(&request.run);
+                    if request.reason == Reason::CrashLoop {
+                        context.record().crash_loops.push(request.run);
+                    }
                     // An old worker that meets a run in quarantine leaves it there, which tells nobody anything new.
                     let is_repeated = is_outdated && was_quarantined;
                     if !is_repeated && let Some(violation) = quarantines::check(&request, self.generation, rollout) {

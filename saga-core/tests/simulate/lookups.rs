@@ -62,6 +62,14 @@ fn an_order_with_a_verdict_and_parcels_leaves_nothing_behind() {
     prove(orders().signal(Verdict(false)));
 }
 
+#[test]
+fn a_schedule_ends_although_its_kills_have_quarantined_a_run() {
+    let schedule = "restored 4=freeze 10=transient 13=store-fails 20=restore-3 21=new-server 24=read-recovery \
+                    27=die-before 29=die-before 30=die-before 32=die-before 35=die-before 39=die-after";
+    let orders = explore(basket).environment(World::clone).child::<parcel>().signal(Verdict(true));
+    orders.defaults(Defaults::V1).replay(schedule).unwrap();
+}
+
 /// The lost execution has had another effect before the step that the check rules out.
 #[saga(version = 1, owner = "shop")]
 pub async fn detour(cx: &mut Saga) -> Outcome {

@@ -6,6 +6,7 @@
 pub(super) mod adoption;
 mod archive;
 pub(super) mod competitors;
+pub(super) mod crash_loops;
 pub(super) mod deploys;
 pub(super) mod handovers;
 mod messages;
