@@ -25,7 +25,8 @@ const LOST_PERIOD: Duration = Duration::from_secs(60);
 async fn the_books_agree_after_a_point_in_time_recovery() {
     let (deployment, loss, _backup) = start_recovery_after_a_restore().await;
     let people = recover(deployment, &loss, Starts::Repeated).await;
-    assert!(people.of_open_runs * 100 <= people.open_runs * 15, "{people:?}");
+    // The usual share is 4%. It varies by a run or two with the moment of the loss.
+    assert!(people.of_open_runs * 100 <= people.open_runs * 7, "{people:?}");
     assert_eq!(people.of_new_runs, 0, "{people:?}");
 }
 
