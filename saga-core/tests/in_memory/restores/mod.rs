@@ -4,6 +4,7 @@ mod families;
 mod late;
 mod lookups;
 mod operators;
+mod questions;
 mod runs;
 mod server_change;
 mod site;

@@ -68,14 +68,15 @@ pub async fn polling(cx: &mut Saga) -> Outcome {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_polling_run_asks_about_its_path_once() {
+async fn a_retry_covers_only_the_results_so_far_until_the_last_review() {
     let site = Site::new();
     site.client().start(polling()).await.unwrap();
     site.lose(work(site.builder().saga::<polling>())).await;
-    work(site.builder().saga::<polling>()).await;
-    assert!(site.reviews().await[0].last.message.contains("It asks this only once"));
-    site.decide("restored_path", Decision::Retry).await;
-    work(site.builder().saga::<polling>()).await;
+    for advice in ["the same results", "the same results", "It will not ask again"] {
+        work(site.builder().saga::<polling>()).await;
+        assert!(site.reviews().await[0].last.message.contains(advice));
+        site.decide("restored_path", Decision::Retry).await;
+    }
     site.books().is_cheap = true;
     work(site.builder().saga::<polling>()).await;
     assert_eq!(site.books().wires.len(), 1);

@@ -139,9 +139,10 @@ async fn a_child_that_completed_before_the_recovery_stays_listed_after_its_relea
         assert_eq!(unguarded_sagas(&site).await, ["booking"]);
         run.send(Go).await.unwrap();
         work().await;
-        // The run is compared once: the question whether the booking was undone does not follow.
+        assert!(site.decide("restored_path", Decision::Retry).await.is_accepted());
+        work().await;
         let decision = if is_recalled { Decision::Compensate } else { Decision::Retry };
-        assert!(site.decide("restored_path", decision).await.is_accepted());
+        assert!(site.decide("restored_undo", decision).await.is_accepted());
         work().await;
         assert!(site.client().inspect(run.id()).await.unwrap().ended().is_some());
         assert_eq!(unguarded_sagas(&site).await, ["booking"]);

@@ -11,8 +11,7 @@
 //! - it does nothing final before it knows that its effects were not undone ([`undos`]);
 //! - it neither stops nor chooses a path if the lost execution may have effects that it would not repeat
 //!   ([`divergence`], which computes those effects with [`paths`]);
-//! - it asks about that only if its checks cannot rule those effects out ([`lookups`]), and has a person compare it with
-//!   the services at most once ([`reviews`]);
+//! - it asks about that only if its checks cannot rule those effects out ([`lookups`]), and [`reviews`] limits how often;
 //! - it does not trust its `once` claims ([`claims`]);
 //! - a signal that is sent again counts as on time ([`signals`]);
 //! - a person checks the requests and choices that it made before it knew of the loss ([`unguarded`]).

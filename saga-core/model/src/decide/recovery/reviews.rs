@@ -4,6 +4,7 @@
 //! "since" and "then" refer to that time, and to what the run may have done in that period without a record.
 
 use super::Precondition;
+use crate::contract::Defaults;
 use crate::decide::{Next, Situation};
 use crate::journal::{CatchUp, Reason, RunPhase};
 use crate::recovery::{Concern, LostPeriod};
@@ -12,8 +13,8 @@ use crate::run::CallNumber;
 /// The most steps that one message names.
 const MAX_NAMES: usize = 8;
 
-/// The advice of the reviews in which a person compares the whole run with the services.
-const COMPARE: &str = "Retry if the services agree with the run. It asks this only once";
+/// The most reviews of one run's path under [`Defaults::V0`]. A polling loop would otherwise open one for each iteration.
+const MAX_PATH_REVIEWS: u32 = 3;
 
 /// Asks a person about these steps or sagas. Passes if there are none, or if a person has answered the concern.
 pub(super) fn about<'a>(
@@ -22,7 +23,7 @@ pub(super) fn about<'a>(
     concern: Concern,
     steps: impl IntoIterator<Item = &'a str>,
 ) -> Precondition {
-    if state.has_answered(concern) {
+    if is_answered(at, state, concern) {
         return Ok(());
     }
     let mut names = Vec::new();
@@ -32,6 +33,30 @@ pub(super) fn about<'a>(
         }
     }
     if names.is_empty() { Ok(()) } else { Err(open(at, state.lost, concern, None, &names)) }
+}
+
+/// Returns whether a person compares the whole run with the services only once. Under earlier defaults, the answer
+/// about a path covers only the results so far, and not the question whether the run was undone.
+fn compares_once(at: &Situation<'_>) -> bool {
+    at.retries.version() >= Defaults::V1
+}
+
+fn is_answered(at: &Situation<'_>, state: &CatchUp, concern: Concern) -> bool {
+    match concern {
+        Concern::Path | Concern::Undo if compares_once(at) => {
+            state.has_dismissed(Concern::Path) || state.has_dismissed(Concern::Undo)
+        }
+        Concern::Path => {
+            let covers_all_results = state.has_dismissed(Concern::Path) && at.run.untrusted_results().is_empty();
+            covers_all_results || state.path_reviews >= MAX_PATH_REVIEWS
+        }
+        _ => state.has_dismissed(concern),
+    }
+}
+
+/// Returns whether a review of the path that opens now also covers all later results.
+fn is_last_path_review(at: &Situation<'_>) -> bool {
+    compares_once(at) || at.run.active_recovery().is_some_and(|state| state.path_reviews + 1 >= MAX_PATH_REVIEWS)
 }
 
 /// Opens a review of the whole run or of one undo, once no attempt is in flight.
@@ -77,13 +102,17 @@ fn message(at: &Situation<'_>, concern: Concern, steps: &[&str]) -> String {
             "the run is being undone, but it may have gone further then, with {steps}. Retry to continue the undos if it \
              was undone then too, or if the services agree with its journal. Otherwise settle it by hand and abandon it"
         ),
+        Concern::Path if is_last_path_review(at) => format!(
+            "the run may have taken another path, on which {steps} happened. It will not ask again. Retry if the \
+             services agree with the run. Otherwise settle it by hand and abandon it"
+        ),
         Concern::Path | Concern::Step => format!(
-            "the run may have taken another path, on which {steps} happened. {COMPARE}. Otherwise settle it by hand and \
-             abandon it"
+            "the run may have taken another path, on which {steps} happened. Retry if it got the same results, \
+             signals and inputs then as its journal shows now, or if the services agree with the run"
         ),
         Concern::Undo => format!(
-            "the run may have been undone since, and no check can rule that out for {steps}. {COMPARE}. Otherwise \
-             {otherwise}"
+            "the run may have been undone since, and no check can rule that out for {steps}. Retry if the services \
+             agree with the run. Otherwise {otherwise}"
         ),
         Concern::Missing => format!(
             "the check of {steps} no longer finds its effect, so the run was probably undone. Retry to continue \

@@ -59,6 +59,9 @@ fn is_unsafe_to_repeat(
 /// Opens one review for all unguarded choices, if the lost execution may have made others.
 fn review_choices(at: &Situation<'_>, state: &CatchUp) -> Precondition {
     let run = at.run;
+    if state.has_dismissed(Concern::Path) {
+        return Ok(());
+    }
     if run.phase != RunPhase::Forward {
         // The run has given up at its deadline, for example, whereas the lost execution may have completed.
         if state.has_unguarded_unwind {

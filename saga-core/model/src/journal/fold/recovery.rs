@@ -77,6 +77,7 @@ impl Run {
             has_unguarded_unwind: self.has_unguarded_unwind(since, lost.until),
             earlier_reviews: self.reviews.len(),
             trusted_results: trusted_results.max(shared_results),
+            path_reviews: 0,
             has_pivot: self.settled_calls()[..shared_results].iter().any(is_passed_pivot),
             doubted: BTreeMap::new(),
             found: BTreeSet::new(),
@@ -309,6 +310,7 @@ impl Run {
         let Some(state) = self.catch_up_mut() else { return };
         if concern == Concern::Path {
             state.trusted_results = before.results;
+            state.path_reviews += 1;
         }
         state.dismissed.insert((concern, call));
     }

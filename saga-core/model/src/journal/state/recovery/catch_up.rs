@@ -47,6 +47,8 @@ pub(crate) struct CatchUp {
     // The path. A result that differs from that of the lost execution may lead the body to other effects.
     /// The number of results that need no review: they are shared, or a person has accepted the path that they led to.
     pub(in crate::journal) trusted_results: usize,
+    /// How often a person has accepted the path.
+    pub(crate) path_reviews: u32,
 
     // The findings of the recovery so far.
     /// Whether the lost execution is known to have passed its pivot, and so cannot have unwound. Either the pivot is
@@ -76,14 +78,5 @@ impl CatchUp {
     /// Returns whether this concern needs no further review of the run as a whole.
     pub(crate) fn has_dismissed(&self, concern: Concern) -> bool {
         self.dismissed.contains(&(concern, None))
-    }
-
-    /// Returns whether a person has answered this concern. For the path and for an undo, the person compares all effects
-    /// of the run with the services, so the answer to one is the answer to the other.
-    pub(crate) fn has_answered(&self, concern: Concern) -> bool {
-        match concern {
-            Concern::Path | Concern::Undo => self.has_dismissed(Concern::Path) || self.has_dismissed(Concern::Undo),
-            _ => self.has_dismissed(concern),
-        }
     }
 }
