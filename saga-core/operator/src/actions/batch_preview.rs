@@ -397,6 +397,10 @@ impl Builder<'_> {
             }
             (action, _) if let Some(concern) = concern => {
                 let meaning = match (action, confirmed_by_retry(concern)) {
+                    // A batch has no forecast for each run, and this retry is the only one that can undo a run.
+                    (Some(Action::Retry), Some(confirmed)) if concern == Concern::Stop => {
+                        &format!("{confirmed} Its time limit or cancel then applies, which may undo the run.")
+                    }
                     (Some(Action::Retry), Some(confirmed)) => confirmed,
                     _ => "It may have effects that its journal lacks, and those stay.",
                 };
