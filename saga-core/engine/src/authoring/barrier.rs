@@ -223,8 +223,8 @@ impl<T> Made<'_, T> {
 }
 
 const ENDED_BY_FUNCTION: &str = "the step or its undo has ended its own transaction, so some of its writes may remain, \
-     and it cannot be retried: find out which of the step's writes still exist, revert those by hand, and mark the step \
-     as not applied or as undone. Then remove the `COMMIT` or `ROLLBACK` from the code";
+     and a retry would not run it: find out which of the step's writes still exist, revert those by hand, and mark the \
+     step as not applied or as undone. Then remove the `COMMIT` or `ROLLBACK` from the code";
 const ALREADY_UNDONE: &str = "the step was not run, because its undo has already committed";
 const LEASE_LOST: &str = "the step was not run, because another worker has taken over its run";
 const NO_ROW: &str = "the journal records the step, but the database has no barrier row for it, so the undo was not \

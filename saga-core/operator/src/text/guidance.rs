@@ -57,7 +57,7 @@ fn advice_for(reason: Reason) -> Option<Advice> {
         Reason::UndoFailed | Reason::UndoRefused => Advice {
             question: "Can the undo succeed if it is sent again?",
             look_up: "the cause of its last error, and whether the effect still exists",
-            decide: "fix the cause, and `retry`. If you undo the effect by hand, `mark-undone`",
+            decide: "fix the cause, and `retry`: an undo is safe to repeat. If you undo the effect by hand, `mark-undone`",
         },
         Reason::CrashLoop => Advice {
             question: "Can a worker continue this run without crashing?",

@@ -58,7 +58,8 @@ macro_rules! codes {
     };
 }
 
-/// The advice of two reviews after a restore. A run opens at most one of them, so both ask for the same comparison.
+/// The advice of two reviews after a restore. Under `Defaults::V1`, one answers the other, so both
+/// ask for the same comparison.
 const COMPARISON: Advice = Advice {
     question: "Do the services' records agree with this run?",
     look_up: "all effects of the run, and of the runs that it starts",
@@ -106,7 +107,8 @@ codes! {
     BreakerOpen = "breaker_open", reserved, "has waited at its circuit breaker for `max_wait`",
         ask: "Can this run wait until the service is back?",
         look_up: "whether the service is back",
-        decide: "`retry` or `verify` to wait again. Or assign the review, do the work by hand, and mark the step";
+        decide: "`retry` or `verify` to wait again. Under `Defaults::V1`, the review also closes by itself when the \
+                 service is back. Or assign the review, do the work by hand, and mark the step";
 
     // Undos.
     UndoTooLate = "undo_too_late", shared, "can no longer be undone, because its `expires_after` has passed",
@@ -179,7 +181,7 @@ codes! {
         decide: "if so, start a recovery. Undo the effect if the run ends without it";
     UnreadableSignal = "unreadable_signal", reserved, "has got a signal that its body cannot read",
         ask: "Has the run got a signal that it can read instead?",
-        look_up: "the sender, and the problem in the message",
+        look_up: "what the sender, which the message names, has sent",
         decide: "send a valid signal, or deploy code that reads this one";
     OnceKeyChanged = "once_key_changed", reserved, "computes another `once` key than earlier runs did",
         ask: "Has any effect been repeated since the deploy?",
