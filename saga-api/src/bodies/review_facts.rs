@@ -6,8 +6,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// The facts to decide on. A review of a call has that step. One of the whole run has the run's input, and its latest
-/// steps and signals.
+/// The facts to decide on. A review of a call has that step, and a discrepancy also the later ones. A review of the
+/// whole run has the run's input, and its latest steps and signals.
 #[derive(Serialize, JsonSchema)]
 pub(crate) struct ReviewFacts {
     input: Option<Payload>,

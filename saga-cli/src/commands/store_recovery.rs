@@ -5,7 +5,7 @@ use crate::arguments::{Arguments, RecoveryCommand};
 use crate::connection::{operator, reader};
 use crate::escape::one_line;
 use crate::exit::Exit;
-use crate::screen::Screen;
+use crate::screen::{Screen, print_message};
 use saga_core::operator::{Operator, OperatorAction, RecoveryView};
 use saga_operator::text::{
     AFTER_THE_FINISH, FINISH_RECOVERY, START_RECOVERY, TRUST_CLAIMS, concern, counted, recovery_command,
@@ -40,7 +40,15 @@ pub(super) async fn perform(arguments: &Arguments, command: &RecoveryCommand, sc
     let request = Request::new(&operator, action, &reason.text, intent).await?;
     let open = operator.recoveries().await?.into_iter().filter(|recovery| recovery.finished.is_none());
     let notes = String::from_iter(open.map(|recovery| format!("Open recovery: {}.\n", summary(&recovery))));
-    request.confirmed(Confirm::Yes, notes + meaning).run(screen).await
+    request.confirmed(Confirm::Yes, notes + meaning).run(screen).await?;
+    let has_started = matches!(command, RecoveryCommand::Start { .. }) && !screen.dry_run;
+    if has_started && !screen.format.is_json() {
+        // The standard output stays as it is, because scripts read it.
+        for recovery in operator.recoveries().await?.iter().filter(|recovery| recovery.finished.is_none()) {
+            print_message(&format!("For the next steps, run `{} recovery show`.", recovery_command(recovery)));
+        }
+    }
+    Ok(())
 }
 
 async fn show(operator: &Operator, screen: Screen) -> Result<(), Exit> {

@@ -136,6 +136,7 @@ async fn following_the_advice_after_a_restore_pays_each_invoice_once() {
     // No batch is offered, but a script may still name the code.
     let batch = "batch start retry --code restored_stop --reason checked --dry-run";
     saga(batch, 0, "You confirm that no signal was lost");
+    saga(batch, 0, "which may undo the run");
     saga(&batch.replace("--dry-run", "--yes"), 0, "1 of 1 accepted");
     wait_until!(company.command(ADMIN, "store check").status == 0, seconds = 40);
     assert_eq!((company.bank.made("pay"), company.bank.count("pay")), (7, 13));
@@ -159,6 +160,8 @@ async fn the_overview_shows_a_recovery_and_links_to_its_runs() {
     browser.wait_for_text("the run: may have continued in the lost period").await;
     browser.wait_for_text("Checked: stop waiting").await;
     browser.check_page("recovery-review").await;
+    browser.click("#choices a[href$=signal]").await;
+    browser.wait_for_text("A signal that arrives early").await;
     browser.open(&format!("/runs/{}", runs[0])).await;
     browser.wait_for_text("may have lost progress").await;
     browser.check_page("recovery-run").await;
@@ -228,7 +231,7 @@ async fn only_an_admin_of_the_whole_store_starts_and_finishes_a_recovery() {
     expect(&company, ADMIN, finish, 3, "no recovery is open");
     expect(&company, ADMIN, "recovery dismiss --reason r --yes", 3, "has not changed");
     expect(&company, ADMIN, "recovery show", 0, "has had no recovery");
-    expect(&company, ADMIN, start, 0, "");
+    expect(&company, ADMIN, start, 0, "run `saga recovery show`");
     expect(&company, ADMIN, "recovery trust odrer --reason r --yes", 3, "`odrer` has none");
     expect(&company, ADMIN, "recovery trust order --reason r --yes", 0, "");
     expect(&company, ADMIN, "recovery show", 0, "trusted            order");

@@ -2,6 +2,7 @@
 
 use super::sagas::{Screening, billed, returned, screened, start_worker};
 use crate::company::{ADMIN, Company};
+use saga_core::journal::Discrepancy;
 use saga_core::{Engine, RunId};
 use saga_faults::{Act, FakeRemote, wait_until};
 
@@ -100,6 +101,16 @@ async fn a_review_asks_the_question_of_its_code_or_else_of_its_reason() {
     assert_has(&company.command(ADMIN, "review list").text, &["CODE", "restored_once"]);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_form_that_trusts_a_saga_shows_its_once_keys() {
+    let (company, _worker, _run) = bill_after_a_restore().await;
+    let page = company.page(ADMIN, "GET /recovery").await.text;
+    assert_has(
+        &page,
+        &["In <code>billed</code>, the <code>once</code> key of <code>settle</code> is <code>invoice</code>"],
+    );
+}
+
 #[test]
 fn the_book_has_the_pages_that_reviews_name() {
     let contents = include_str!("../../../book/src/SUMMARY.md");
@@ -151,4 +162,22 @@ async fn a_review_of_the_path_after_a_restore_shows_the_signal_that_chose_it() {
     for text in shown(&company, run.id()).await {
         assert_has(&text, &["Screening", "harmless", &format!("{}:0:pledge", run.id())]);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_discrepancy_shows_the_steps_that_have_followed_its_effect() {
+    let company = Company::open().await;
+    let worker = start_worker(company.store.clone(), &company.bank).await;
+    let handle = worker.start(billed(7, "DE02".to_owned())).key("a").await.unwrap();
+    let (run, _) = (handle.id(), handle.outcome().await.unwrap());
+    let admin = company.operator(ADMIN);
+    let hold = admin.effect(&format!("{run}:0:hold")).await.unwrap().unwrap();
+    assert!(admin.dispute(&hold, Discrepancy::OnlyHere, "not in the statement", "r").await.unwrap().is_accepted());
+    let review = company.records("dispute").await[0].deed.review.unwrap();
+    let later_key = format!("{run}:1:settle");
+    assert_has(
+        &company.page(ADMIN, &format!("GET /runs/{run}/reviews/{review}")).await.text,
+        &["Later steps", &later_key],
+    );
+    assert_has(&company.command(ADMIN, "review show a").text, &[&later_key]);
 }

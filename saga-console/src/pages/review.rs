@@ -2,7 +2,7 @@
 
 use super::decision_forms::{ReviewForms, decisions};
 use super::diagram;
-use super::review_facts::{once_keys, signals_and_steps};
+use super::review_facts::{later_steps, once_keys, signals_and_steps};
 use super::review_plans::ReviewPlans;
 use super::reviews::{status_badge, title};
 use super::runbooks::Runbook;
@@ -20,7 +20,7 @@ use saga_core::operator::{CarriedOut, HistoryEntry, ReviewView, RunDetails, RunP
 use saga_core::store::audit::Recorded;
 use saga_core::{FailureReport, RunId, Timestamp};
 use saga_operator::text::{Guidance, duration, guidance, status_first};
-use saga_operator::{ReviewFacts, SKIP};
+use saga_operator::{Code, ReviewFacts, SKIP};
 
 pub(crate) async fn show(context: RequestContext, ReviewPath(run, review): ReviewPath) -> PageResult {
     page(&context, run, review, None).await
@@ -110,7 +110,7 @@ pub(crate) async fn page(
                 section #evidence data-live aria-label="What is known" { (evidence(context, &details, view, step, &facts, &last, now)) }
                 section #notes data-live { (notes(&run_page.deeds, review, now)) }
             }
-            section #choices data-live data-length=(version) aria-label="Decisions" { (decisions(&forms)) }
+            section #choices data-live data-length=(version) aria-label="Decisions" { (signal_link(context, view, run_page)) (decisions(&forms)) }
         }
         @if let Some(diagram) = &diagram {
             section { h2 { "Position" } (diagram::draw_run(context, diagram)) }
@@ -126,9 +126,22 @@ fn question(context: &RequestContext, view: &ReviewView, guidance: &Guidance) ->
             h2 { (display::message(guidance.question)) }
             div { b { "Look up " } (display::message(guidance.look_up)) "." }
             div { b { "Then " } (display::message(guidance.decide)) "." }
+            div.narrow-only { a href="#choices" { "Go to the decisions" } }
             p.hint { "New to this? Read the " (Runbook::of(view).link(context)) ". The typed-sagas book has the details in " cite { (guidance.runbook) } "." }
         }
     }
+}
+
+/// Renders a link to the signal form, if sending a signal is one answer to the review.
+fn signal_link(context: &RequestContext, view: &ReviewView, run_page: &RunPage) -> Markup {
+    let asks_for_signal = matches!(Code::of(&view.last), Some(Code::UnreadableSignal | Code::RestoredStop));
+    let can_receive = !run_page.status.state.is_terminal() && !run_page.status.cancel_requested;
+    if !asks_for_signal || !can_receive || view.offers.is_empty() {
+        return Markup::default();
+    }
+    let url = context.url(format_args!("/runs/{}/signal", view.run));
+    let action = super::signal::empty_action(view.run);
+    components::action_link(context, &action, &url, "Send a signal", "If the run has missed one")
 }
 
 /// Renders what the user must know before deciding: the run is being cancelled, an earlier decision failed, or someone
@@ -258,7 +271,10 @@ fn evidence(
             }
             @if let Some(reason) = &run_page.broken { dt { "Journal" } dd { (display::message(reason)) } }
         }
-        @if view.call.is_none() { (signals_and_steps(context, details, review_facts)) }
+        @match view.call {
+            Some(call) => (later_steps(context, details, review_facts, call)),
+            None => (signals_and_steps(context, details, review_facts)),
+        }
     }
 }
 

@@ -4,6 +4,7 @@ use super::steps::{input, remote_link};
 use crate::context::RequestContext;
 use crate::{components, display};
 use maud::{Markup, html};
+use saga_core::CallNumber;
 use saga_core::operator::RunDetails;
 use saga_operator::{ReviewFacts, ReviewedStep};
 
@@ -41,6 +42,20 @@ pub(super) fn signals_and_steps(context: &RequestContext, details: &RunDetails, 
         @if facts.steps.is_empty() && details.page.broken.is_none() { p.hint { "The run has not called any step yet." } }
         @if facts.has_more { p.hint { "These are the latest. " a href=(context.run_url(details.page.status.run)) { "The run's page" } " has all steps and signals." } }
         @for step in &facts.steps { (step_facts(context, details, step)) }
+    }
+}
+
+/// Renders the steps that have followed the call under review, if the facts have any.
+pub(super) fn later_steps(
+    context: &RequestContext,
+    details: &RunDetails,
+    facts: &ReviewFacts,
+    call: CallNumber,
+) -> Markup {
+    let later = Vec::from_iter(facts.steps.iter().filter(|step| step.call > call));
+    html! {
+        @if !later.is_empty() { h2 { "Later steps" } }
+        @for step in later { (step_facts(context, details, step)) }
     }
 }
 

@@ -10,11 +10,12 @@ use crate::pages::runbooks;
 use maud::{Markup, html};
 use saga_core::operator::{OperatorAction, RecoveryView};
 use saga_operator::text::{TRUST_CLAIMS, backfill_steps, counted, recovery_steps};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What the steps need to know about the store.
 struct StoreFacts {
-    sagas: BTreeSet<String>,
+    /// The steps of each saga that declare `once`, with the source text of their keys.
+    sagas: BTreeMap<String, BTreeSet<(String, String)>>,
     derives_run_ids: bool,
 }
 
@@ -33,7 +34,7 @@ pub(super) async fn page(context: &RequestContext, form_error: Option<FormError>
     let operator = &context.operator;
     let recoveries = operator.recoveries().await?;
     let store = StoreFacts {
-        sagas: operator.definitions().await?.into_iter().map(|(row, _)| row.definition.saga).collect(),
+        sagas: operator.once_keys_by_saga().await?,
         derives_run_ids: operator.key_policy().await?.is_some_and(|policy| policy.derive_run_ids),
     };
     let submitted = form_error.as_ref().map(|error| &error.submitted);
@@ -110,7 +111,8 @@ fn trust_form(
     if let Some(reason) = context.forbidden(&OperatorAction::TrustClaims { saga: String::new() }) {
         return components::disabled_action(NAME, &reason);
     }
-    let untrusted = store.sagas.difference(&recovery.trusted_sagas).map(|saga| (saga.as_str(), saga));
+    let untrusted = Vec::from_iter(store.sagas.iter().filter(|(saga, _)| !recovery.trusted_sagas.contains(*saga)));
+    let options = untrusted.iter().map(|(saga, _)| (saga.as_str(), saga));
     html! {
         p { (display::message("Without the trust, a saga's runs can open a review at each signal, child or `once` step. Trust only a saga whose `once` key is its run key, such as an order's ID. Do so before you repeat the requests.")) }
         details.offer open[submitted.is_some()] {
@@ -118,7 +120,10 @@ fn trust_form(
             form method="post" action=(context.url("/recovery/trust")) {
                 (form_fields(recovery))
                 p { (display::message(TRUST_CLAIMS)) }
-                (components::select(submitted.unwrap_or(&Fields::default()), "saga", "Saga", "Choose one", untrusted))
+                @for (saga, keys) in &untrusted { @for (step, expression) in *keys {
+                    p { "In " code { (saga) } ", the " code { "once" } " key of " code { (step) } " is " code { (expression) } "." }
+                } }
+                (components::select(submitted.unwrap_or(&Fields::default()), "saga", "Saga", "Choose one", options))
                 (components::reason_field("Reason", true, submitted.and_then(|form| form.get("why"))))
                 button type="submit" { "Trust this saga" }
             }

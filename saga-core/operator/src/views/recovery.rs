@@ -126,6 +126,24 @@ pub(crate) fn confirmed_by_retry(concern: Concern) -> Option<&'static str> {
 }
 
 impl Operator {
+    /// Returns each saga with its steps that declare `once`, and the source text of their keys. A person needs these to
+    /// trust a saga.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    #[doc(hidden)]
+    pub async fn once_keys_by_saga(&self) -> Result<BTreeMap<String, BTreeSet<(String, String)>>, ClientError> {
+        let mut sagas: BTreeMap<String, BTreeSet<(String, String)>> = BTreeMap::new();
+        for row in self.client.store.machines().await? {
+            let values = self.client.values(&row.definition).await?.unwrap_or_default();
+            let keys = sagas.entry(row.definition.saga).or_default();
+            for (step, notes) in values.step_notes {
+                keys.extend(notes.once.map(|once| (step, once.expression)));
+            }
+        }
+        Ok(sagas)
+    }
+
     /// Returns each shard with its name, or else the only store, without the limits of the principal's access.
     fn whole_stores(&self) -> Vec<(Option<String>, Arc<dyn OperatorStore>)> {
         let whole = &self.client.unrestricted().store;

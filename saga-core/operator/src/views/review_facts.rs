@@ -9,15 +9,15 @@ use super::run::StepPage;
 use crate::{Operator, json};
 use saga_engine::ClientError;
 use saga_model::definition::{OnceNotes, Values};
-use saga_model::journal::{Amount, Phase};
+use saga_model::journal::{Amount, Phase, Reason};
 use saga_model::run::{CallNumber, Timestamp};
 use serde::Serialize;
 
 /// The most steps, and the most signals, that a review of a whole run shows. The run's page has the earlier ones.
 const MAX_LISTED: usize = 20;
 
-/// The facts of one review. A review of a call has that step. One of the whole run, as after a restore, has the run's
-/// input and its latest steps and signals.
+/// The facts of one review. A review of a call has that step, and a discrepancy also the steps that have followed it.
+/// A review of the whole run, as after a restore, has the run's input and its latest steps and signals.
 #[derive(Debug, Clone, Default, Serialize)]
 #[non_exhaustive]
 pub struct ReviewFacts {
@@ -97,6 +97,10 @@ impl Operator {
         let mut facts = ReviewFacts::default();
         let all_steps = &details.page.steps;
         let steps: Vec<&StepPage> = match view.call {
+            // A payment is missing at the service, for example. The person has to know whether the order was shipped.
+            Some(call) if view.reason == Reason::Discrepancy => {
+                all_steps.iter().filter(|step| step.view.call >= call).take(MAX_LISTED).collect()
+            }
             Some(call) => all_steps.iter().filter(|step| step.view.call == call).collect(),
             None => {
                 let signals = received_signals(details);
