@@ -23,7 +23,7 @@ async fn a_polling_run_asks_about_its_path_once() {
 }
 
 /// No check can tell whether this effect was undone.
-#[step(compensable(undo = release), idempotent(key))]
+#[step(compensable(undo = release), idempotent)]
 pub async fn reserve(_cx: &StepCx<Site>) -> Outcome {
     Ok(())
 }
@@ -60,7 +60,7 @@ async fn one_comparison_covers_the_path_and_the_undo_only_under_the_new_defaults
     }
 }
 
-#[step(no_undo, idempotent(key), once(payment = invoice))]
+#[step(no_undo, idempotent, once(payment = invoice))]
 pub async fn settle(cx: &StepCx<Site>, invoice: u32) -> Outcome {
     cx.env().books().wires.push(invoice.to_string());
     Ok(())
