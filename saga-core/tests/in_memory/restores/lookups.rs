@@ -6,8 +6,8 @@ use saga_core::journal::Decision;
 use saga_core::operator::OperatorAction;
 use saga_core::time::{hours, seconds};
 use saga_core::{
-    CheckResult, Defaults, EngineBuilder, Handle, PlainFailure, Saga, Signal, StepCx, UndoCx, all, child, saga, signal,
-    step,
+    CheckResult, Defaults, EngineBuilder, Handle, PlainFailure, Saga, Signal, StepCx, UndoCx, all, child,
+    continue_as_new, saga, signal, sleep, step,
 };
 use serde::{Deserialize, Serialize};
 
@@ -217,6 +217,39 @@ async fn a_parcel_that_was_being_undone_in_the_backup_needs_no_person() {
     trust(&site).await;
     work(builder(&site)).await;
     assert_eq!(run.status().await.unwrap().state, State::Completed, "{:?}", site.reviews().await);
+    assert_eq!(count(&site, ":refund"), 1);
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn subscription(cx: &mut Saga, is_trial: bool) -> Outcome {
+    if is_trial {
+        sleep(cx, seconds(1)).await;
+        return continue_as_new(cx, subscription(false)).await;
+    }
+    capture(cx).await?;
+    if child(cx, parcel(true)).await.is_err() {
+        refund(cx).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_parcel_of_a_later_turn_that_was_being_undone_needs_no_person() {
+    let site = Site::new();
+    let builder = || site.builder().defaults(Defaults::V1).saga_with_children::<subscription>();
+    site.books().are_undos_failing = true;
+    let engine = builder().start().await.unwrap();
+    let run = site.client().start(subscription(true)).await.unwrap();
+    tokio::time::sleep(seconds(10)).await;
+    assert!(engine.stop(seconds(5)).await);
+    assert_eq!([":label", ":refund"].map(|step| count(&site, step)), [1, 0]);
+
+    site.books().are_undos_failing = false;
+    site.lose(work(builder())).await;
+    site.perform(OperatorAction::TrustClaims { saga: "subscription".into() }).await;
+    work(builder()).await;
+    assert_eq!(site.review_codes().await, [""; 0]);
+    assert_eq!(run.status().await.unwrap().state, State::Completed);
     assert_eq!(count(&site, ":refund"), 1);
 }
 
