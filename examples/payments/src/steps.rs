@@ -46,7 +46,7 @@ async fn find_hold(cx: &StepCx<Payments>) -> Result<CheckResult<Payment>, Paymen
     irreversible,
     verifiable(check = find_capture),
     idempotent,
-    amount(value = hold.cents.unwrap_or(0), currency = "EUR"), // release 1.0 did not record the amount of a hold
+    amount(value = hold.recorded_cents(), currency = "EUR"),
     timeout = TIMEOUT
 )]
 pub async fn capture(cx: &StepCx<Payments>, hold: Done<authorize>) -> Result<Payment, PaymentError> {

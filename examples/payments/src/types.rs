@@ -21,6 +21,11 @@ impl Payment {
     pub fn new(id: impl Into<String>) -> Payment {
         Payment { id: id.into(), cents: None }
     }
+
+    /// Returns the amount, or 0 for a payment of release 1.0, which did not record it.
+    pub(crate) fn recorded_cents(&self) -> i64 {
+        self.cents.unwrap_or(0)
+    }
 }
 
 // ANCHOR: signal

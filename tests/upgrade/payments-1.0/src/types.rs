@@ -18,3 +18,10 @@ pub struct FraudCheck {
     /// Whether the payment is safe to capture.
     pub passed: bool,
 }
+
+impl Payment {
+    /// Returns 0, because this release records no amount. The steps, which both releases share, call it.
+    pub(crate) fn recorded_cents(&self) -> i64 {
+        0
+    }
+}
