@@ -404,7 +404,7 @@ impl Operator {
         };
         let left = saga_model::decide::left(&folded);
         let descendants = self.client.descendants(&folded, |call| left.contains(&call)).await?;
-        let name = |run: &Run, call| Some(format!("{} (call {call})", run.step(call)?.step));
+        let name = |run: &Run, call| Some(format!("{call} {}", run.step(call)?.step));
         let below = descendants.members.iter().flat_map(|(_, Member { run, .. })| {
             let left = saga_model::decide::left(run).into_iter();
             left.filter_map(move |call| Some(format!("{} of run {}", name(run, call)?, run.id)))
