@@ -54,12 +54,14 @@ impl ReviewForms<'_> {
     }
 }
 
-pub(crate) fn decisions(forms: &ReviewForms<'_>) -> Markup {
+/// Renders the forms. `other_actions` are links to actions that can settle the review without a decision.
+pub(crate) fn decisions(forms: &ReviewForms<'_>, other_actions: &Markup) -> Markup {
     let review = forms.review;
     html! {
         h2 { @if forms.asks_for_answer() { "Your answer" } @else { "Decisions" } }
         @if review.offers.is_empty() { p { "This review is settled." } }
         @if let Some(proposed) = &review.proposed { (proposal(forms, proposed)) }
+        (other_actions)
         @for offer in &review.offers {
             (decision_form(forms, offer))
             @if offer.action == Action::MarkNotApplied { (skip_form(forms, offer)) }

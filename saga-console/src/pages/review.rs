@@ -110,7 +110,7 @@ pub(crate) async fn page(
                 section #evidence data-live aria-label="What is known" { (evidence(context, &details, view, step, &facts, &last, now)) }
                 section #notes data-live { (notes(&run_page.deeds, review, now)) }
             }
-            section #choices data-live data-length=(version) aria-label="Decisions" { (signal_link(context, view, run_page)) (decisions(&forms)) }
+            section #choices data-live data-length=(version) aria-label="Decisions" { (decisions(&forms, &signal_link(context, view, run_page))) }
         }
         @if let Some(diagram) = &diagram {
             section { h2 { "Position" } (diagram::draw_run(context, diagram)) }
