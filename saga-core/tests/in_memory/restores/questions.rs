@@ -1,9 +1,10 @@
 //! How often a restored run asks a person.
 
+use super::operators::payment;
 use super::runs::polling;
 use super::site::{Outcome, Site, is_cheap, wire, work};
 use saga_core::decide::State;
-use saga_core::journal::Decision;
+use saga_core::journal::{Action, Decision};
 use saga_core::time::minutes;
 use saga_core::{Defaults, Saga, StepCx, UndoCx, all, continue_as_new, saga, sleep, step};
 
@@ -97,5 +98,23 @@ async fn one_review_covers_all_open_claims_in_any_turn() {
         assert_eq!(shown, ["1", "2"]);
         assert_eq!(site.books().wires, shown);
         assert_eq!(site.review_codes().await, [""; 0]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_run_that_may_have_paid_in_the_lost_period_cannot_be_undone_at_its_claim() {
+    for was_open in [true, false] {
+        let site = Site::new();
+        if was_open {
+            site.client().start(payment(1)).await.unwrap();
+        }
+        site.lose(work(site.builder().saga::<payment>())).await;
+        if !was_open {
+            site.client().start(payment(1)).await.unwrap();
+        }
+        work(site.builder().saga::<payment>()).await;
+        assert_eq!(site.review_codes().await, ["restored_once"]);
+        let can_undo = site.reviews().await[0].offers.iter().any(|offer| offer.action == Action::Compensate);
+        assert_eq!(can_undo, !was_open);
     }
 }
