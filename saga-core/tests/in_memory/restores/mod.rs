@@ -4,7 +4,7 @@ mod families;
 mod late;
 mod lookups;
 mod operators;
-mod questions;
+mod reviews;
 mod runs;
 mod server_change;
 mod site;

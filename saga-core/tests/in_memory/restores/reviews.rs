@@ -1,4 +1,4 @@
-//! How often a restored run asks a person.
+//! The reviews that a restored run opens, and how often it does.
 
 use super::operators::payment;
 use super::runs::polling;
