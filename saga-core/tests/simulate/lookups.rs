@@ -1,6 +1,6 @@
 //! Restored sagas whose checks replace reviews. Each schedule must still leave nothing behind unnoticed.
 
-use super::restores::{book, find, is_ready, mail, order, wire};
+use super::restores::{book, campaign, delayed_payout, find, is_ready, mail, membership, order, polling, trip, wire};
 use super::sampling::is_short;
 use saga_core::simulate::{Explore, Summary, World, explore};
 use saga_core::time::hours;
@@ -101,4 +101,11 @@ fn a_step_without_an_effect_hides_no_other_effect() {
     let whole = |summary: Summary| assert!(summary.events["restore"] > 20, "{summary}");
     whole(explore(detour).environment(World::clone).defaults(Defaults::V1).faults(0).restores().prove());
     whole(explore(apology).environment(World::clone).defaults(Defaults::V1).faults(0).restores().prove());
+}
+
+#[test]
+fn one_comparison_leaves_nothing_behind_in_a_loop_or_in_the_children_of_a_later_turn() {
+    prove(explore(polling).environment(World::clone));
+    prove(explore(|| membership(1)).environment(World::clone).child::<trip>().child::<order>());
+    prove(explore(|| campaign(1)).environment(World::clone).child::<order>().child::<delayed_payout>());
 }
