@@ -38,6 +38,8 @@ mod legacy;
 mod micros;
 pub mod outage;
 pub mod participant;
+#[doc(hidden)]
+pub mod paths;
 pub mod payload;
 pub mod period;
 pub mod recovery;

@@ -185,6 +185,16 @@ impl Run {
         self.index.pivots.iter().any(|pivot| pivot != call)
     }
 
+    /// Returns the sequence number of the entry that started a call.
+    pub(crate) fn start_sequence(&self, call: CallNumber) -> Option<u64> {
+        Some(self.index.call_times.get(call.0 as usize)?.sequence)
+    }
+
+    /// Returns the sequence number of the entry that started the unwind.
+    pub(crate) fn unwind_sequence(&self) -> Option<u64> {
+        Some(self.index.unwind_time?.sequence)
+    }
+
     /// Returns whether the run has consumed this inbox item.
     #[doc(hidden)]
     pub fn has_taken(&self, item: u64) -> bool {

@@ -3,13 +3,11 @@
 //! A node's *mark* is what the diagram shows about the run there. The journal does not name nodes, so `paths` finds the
 //! *places* of each call: the nodes at which it may have been made. A call with only one place is *certain*.
 
-use super::calls::{Call, Operation, calls};
-use super::graph::{Graph, Role};
-use super::paths::{Agreement, Ending, agreement};
 use saga_model::decide::State;
 use saga_model::definition::Shape;
 use saga_model::exchange::StepErrorRecord;
 use saga_model::journal::{CallState, Cause, End, Run, StepState, StepStatus};
+use saga_model::paths::{Agreement, Call, Ending, Graph, Operation, Role, agreement, calls};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::StoredEntry;
 use std::cmp::Reverse;
@@ -92,7 +90,7 @@ pub(super) fn marks(
     entries: &[StoredEntry],
     children: &ChildStates,
 ) -> (Vec<Mark>, Agreement) {
-    let all = calls(run, entries);
+    let all = calls(run);
     let current: Vec<Call<'_>> = all.iter().filter(|call| !run.is_rewound(call.number)).copied().collect();
     let found = agreement(graph, &current, ending(run));
     let rewound = place_rewound_calls(graph, run, &all);

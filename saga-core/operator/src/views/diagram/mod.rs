@@ -1,23 +1,18 @@
 //! The diagram of a saga, and the position of a run in it.
 //!
-//! A journal names each call, but not its node. `paths` therefore finds every path through the graph that explains the
-//! journal. A node or an edge counts as passed only if all those paths pass it.
+//! A journal names each call, but not its node. `saga_model::paths` therefore finds every path through the graph that
+//! explains the journal. A node or an edge counts as passed only if all those paths pass it.
 
-mod calls;
-mod graph;
 mod labels;
-mod machine;
 mod marks;
-mod paths;
 mod possible;
 
 pub use marks::{Here, Mark, Visit};
 
-use graph::{Fork, Graph, Role};
-use paths::Agreement;
 use saga_model::contract::Reversibility;
 use saga_model::definition::{Shape, StoredDefinition};
 use saga_model::journal::Run;
+use saga_model::paths::{Agreement, Fork, Graph, Role};
 use saga_store::StoredEntry;
 use std::collections::BTreeSet;
 

@@ -2,9 +2,9 @@
 //!
 //! The *pivot* is a run's first irreversible step. Once it has taken effect, the run can no longer end as refused.
 
-use super::graph::{Fork, Graph, Role};
 use saga_model::contract::Reversibility;
 use saga_model::definition::{Promise, Shape, StoredDefinition};
+use saga_model::paths::{Fork, Graph, Role};
 use std::collections::BTreeSet;
 
 /// Returns the edges that no run takes.

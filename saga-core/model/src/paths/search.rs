@@ -6,8 +6,8 @@
 use super::calls::{Call, Operation};
 use super::graph::{Graph, Role};
 use super::machine::{Event, Machine, State};
-use saga_model::definition::Shape;
-use saga_model::run::CallNumber;
+use crate::definition::Shape;
+use crate::run::CallNumber;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -16,7 +16,7 @@ const BUDGET: usize = 3_200_000;
 
 /// How the body ended, according to the journal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Ending {
+pub enum Ending {
     /// The body has not returned, or was stopped.
     Open,
     Completed,
@@ -28,13 +28,13 @@ type Places = BTreeMap<CallNumber, BTreeSet<usize>>;
 
 /// The facts that hold on every path that explains the journal.
 #[derive(Debug, Default)]
-pub(super) struct Agreement {
-    pub(super) nodes: BTreeSet<usize>,
-    pub(super) edges: BTreeSet<usize>,
+pub struct Agreement {
+    pub nodes: BTreeSet<usize>,
+    pub edges: BTreeSet<usize>,
     /// The nodes at which each call may have been made.
-    pub(super) places: Places,
+    pub places: Places,
     /// Whether a path was found. If not, only the calls whose name occurs once in the graph are placed.
-    pub(super) is_traced: bool,
+    pub is_traced: bool,
 }
 
 /// The explored states, each with the transitions that lead to it.
@@ -46,7 +46,7 @@ struct Search {
     complete: Vec<(usize, Option<usize>)>,
 }
 
-pub(super) fn agreement(graph: &Graph<'_>, calls: &[Call<'_>], ending: Ending) -> Agreement {
+pub fn agreement(graph: &Graph<'_>, calls: &[Call<'_>], ending: Ending) -> Agreement {
     let mut machine = Machine::new(graph, calls, ending == Ending::BeganAgain);
     if graph.roles.is_empty() {
         return by_name(graph, calls);
@@ -189,7 +189,7 @@ fn intersection(all: impl Iterator<Item = Rc<Passed>>) -> Option<Rc<Passed>> {
 }
 
 /// Places each call at all nodes with its name.
-fn by_name(graph: &Graph<'_>, calls: &[Call<'_>]) -> Agreement {
+pub fn by_name(graph: &Graph<'_>, calls: &[Call<'_>]) -> Agreement {
     let mut agreement = Agreement { nodes: BTreeSet::from([0]), ..Agreement::default() };
     for call in calls.iter().filter(|call| matches!(call.operation, Operation::Node(_))) {
         let places: BTreeSet<usize> = (0..graph.roles.len()).filter(|node| call.fits(graph.roles[*node])).collect();

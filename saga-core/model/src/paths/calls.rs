@@ -1,14 +1,12 @@
 //! The calls of a run, reduced to the facts that a graph can be matched against.
 
 use super::graph::Role;
-use saga_model::definition::{ANSWERS, SHOWS};
-use saga_model::journal::{CallState, Run, StepStatus, ValueKind, WaitKind};
-use saga_model::run::CallNumber;
-use saga_store::StoredEntry;
-use std::collections::BTreeMap;
+use crate::definition::{ANSWERS, SHOWS};
+use crate::journal::{CallState, Run, StepStatus, ValueKind, WaitKind};
+use crate::run::CallNumber;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Operation<'a> {
+pub enum Operation<'a> {
     Node(Role<'a>),
     /// The undo of a race's losers, or of a failed block. It has no node.
     Withdrawal,
@@ -25,17 +23,17 @@ pub(super) enum Exit {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Call<'a> {
-    pub(super) number: CallNumber,
-    pub(super) operation: Operation<'a>,
+pub struct Call<'a> {
+    pub number: CallNumber,
+    pub operation: Operation<'a>,
     pub(super) exit: Exit,
     /// The sequence number of the call's first entry.
-    pub(super) started: u64,
+    pub started: u64,
     /// The sequence number of the entry with its result, if the body can have received that.
-    pub(super) settled: Option<u64>,
-    pub(super) has_lost: bool,
+    pub settled: Option<u64>,
+    pub has_lost: bool,
     /// Whether a later step consumed this step's evidence.
-    pub(super) is_consumed: bool,
+    pub is_consumed: bool,
 }
 
 impl Call<'_> {
@@ -50,12 +48,8 @@ impl Call<'_> {
 }
 
 /// Returns all calls of a run in order, including those that a rewind withdrew.
-pub(super) fn calls<'a>(run: &'a Run, entries: &[StoredEntry]) -> Vec<Call<'a>> {
-    let mut first_entries = BTreeMap::new();
-    for entry in entries {
-        first_entries.entry(entry.call).or_insert(entry.sequence);
-    }
-    let unwound = entries.iter().find(|entry| entry.kind == "unwind_started").map_or(u64::MAX, |entry| entry.sequence);
+pub fn calls<'a>(run: &'a Run) -> Vec<Call<'a>> {
+    let unwound = run.unwind_sequence().unwrap_or(u64::MAX);
     let call = |(number, state): (u32, &'a CallState)| {
         let number = CallNumber(number);
         let (operation, exit) = operation(run, number, state);
@@ -63,7 +57,7 @@ pub(super) fn calls<'a>(run: &'a Run, entries: &[StoredEntry]) -> Vec<Call<'a>> 
             number,
             operation,
             exit,
-            started: first_entries.get(&Some(number)).copied().unwrap_or(u64::MAX),
+            started: run.start_sequence(number).unwrap_or(u64::MAX),
             settled: state.settled().filter(|settled| *settled < unwound),
             has_lost: run.has_lost(number) || operation == Operation::NeverBegan,
             is_consumed: run.step(number).is_some_and(|step| step.consumed_by.is_some()),

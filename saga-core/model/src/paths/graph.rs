@@ -3,12 +3,12 @@
 //! Stored nodes have only a shape and a text. Those texts are frozen, so the roles can be derived from the definitions
 //! of every release.
 
-use saga_model::definition::{ANSWERS, SHOWS, Shape, StoredDefinition, StoredEdge};
+use crate::definition::{ANSWERS, SHOWS, Shape, StoredDefinition, StoredEdge};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The role of a node, or the operation that a journaled call performed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Role<'a> {
+pub enum Role<'a> {
     Step(&'a str),
     Child(&'a str),
     Signal(&'a str),
@@ -33,7 +33,7 @@ pub(super) enum Role<'a> {
 }
 
 impl Role<'_> {
-    pub(super) fn is_call(self) -> bool {
+    pub fn is_call(self) -> bool {
         use Role::{Child, Detached, Signal, Sleep, Step, Undo, Value};
         matches!(self, Step(_) | Child(_) | Signal(_) | Sleep | Value(_) | Detached(_) | Undo(_))
     }
@@ -41,29 +41,30 @@ impl Role<'_> {
 
 /// The branches of one `join!`, `all!` or `first!`.
 #[derive(Debug, Clone)]
-pub(super) struct Fork {
+pub struct Fork {
     /// The node at which the branches meet. Their nodes lie between the fork and this one.
-    pub(super) joined: usize,
-    pub(super) is_race: bool,
+    pub joined: usize,
+    pub is_race: bool,
     /// Whether the only branch runs once for each item of a collection.
-    pub(super) is_per_item: bool,
+    pub is_per_item: bool,
     /// For each branch, the edges by which it can start.
-    pub(super) branches: Vec<Vec<usize>>,
+    pub branches: Vec<Vec<usize>>,
 }
 
-pub(super) struct Graph<'a> {
-    pub(super) edges: &'a [StoredEdge],
-    pub(super) roles: Vec<Role<'a>>,
+#[derive(Debug)]
+pub struct Graph<'a> {
+    pub edges: &'a [StoredEdge],
+    pub roles: Vec<Role<'a>>,
     /// The outgoing edges of each node.
-    pub(super) next: Vec<Vec<usize>>,
+    pub next: Vec<Vec<usize>>,
     /// The forks, by the node at which each starts.
-    pub(super) forks: BTreeMap<usize, Fork>,
+    pub forks: BTreeMap<usize, Fork>,
     /// The edges that a refused step never takes. Empty for the definitions of earlier releases.
-    pub(super) success_edges: &'a BTreeSet<usize>,
+    pub success_edges: &'a BTreeSet<usize>,
 }
 
 impl<'a> Graph<'a> {
-    pub(super) fn of(definition: &'a StoredDefinition, success_edges: &'a BTreeSet<usize>) -> Graph<'a> {
+    pub fn of(definition: &'a StoredDefinition, success_edges: &'a BTreeSet<usize>) -> Graph<'a> {
         let count = definition.nodes.len();
         let mut next = vec![Vec::new(); count];
         for (index, edge) in definition.edges.iter().enumerate().filter(|(_, edge)| usize::from(edge.to) < count) {
@@ -77,16 +78,16 @@ impl<'a> Graph<'a> {
         graph
     }
 
-    pub(super) fn source(&self, edge: usize) -> usize {
+    pub fn source(&self, edge: usize) -> usize {
         self.edges[edge].from.into()
     }
 
-    pub(super) fn target(&self, edge: usize) -> usize {
+    pub fn target(&self, edge: usize) -> usize {
         self.edges[edge].to.into()
     }
 
     /// Returns the nodes to which the accepted edges lead from the start.
-    pub(super) fn reachable(&self, accepts: impl Fn(usize) -> bool) -> BTreeSet<usize> {
+    pub fn reachable(&self, accepts: impl Fn(usize) -> bool) -> BTreeSet<usize> {
         let mut reached = BTreeSet::new();
         let mut pending = vec![0];
         while let Some(node) = pending.pop() {
