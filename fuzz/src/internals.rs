@@ -54,6 +54,7 @@ pub(crate) fn ask(
         body,
         inbox,
         arrived: &[],
+        bindings: &Default::default(),
         reports: &decide::ChildReports::among(inbox),
         now,
         under_way,

@@ -7,7 +7,7 @@
 use saga_model::decide::directive::Directive;
 use saga_model::decide::handover::Unreadable;
 use saga_model::decide::unreadable_signals::Burst;
-use saga_model::decide::{BodyState, ChildReports, Command, Item};
+use saga_model::decide::{Binding, BodyState, ChildReports, Command, Item};
 use saga_model::exchange::RequestKind;
 use saga_model::journal::{Entry, Run};
 use saga_model::run::{RunId, Timestamp};
@@ -20,6 +20,8 @@ pub(super) struct Inbox {
     pub(super) items: Vec<Item>,
     /// The arrival time of each item.
     pub(super) arrived: Vec<Timestamp>,
+    /// The bindings of the items that have one, by item number.
+    pub(super) bindings: BTreeMap<u64, Binding>,
     pub(super) reports: ChildReports,
     /// For each signal that the body has waited for, the highest item number up to which all can be deserialized.
     readable: Vec<(&'static str, u64)>,
@@ -65,6 +67,7 @@ impl Inbox {
             return;
         }
         self.operators.remove(&number);
+        self.bindings.remove(&number);
         if let Some(position) = self.items.iter().position(|item| item.number == number) {
             self.items.remove(position);
             self.arrived.remove(position);
@@ -75,6 +78,7 @@ impl Inbox {
     pub(super) fn remove_taken(&mut self, run: &Run) {
         self.retain(|item, _| !run.has_taken(item.number));
         self.operators.retain(|number, _| !run.has_taken(*number));
+        self.bindings.retain(|number, _| !run.has_taken(*number));
         self.reports.retain(|number| !run.has_taken(number));
     }
 
@@ -90,8 +94,10 @@ impl Inbox {
         }
     }
 
-    pub(super) fn has_cancel(&self) -> bool {
-        self.items.iter().any(|item| matches!(item.command, Command::Cancel { .. }))
+    /// Returns whether the inbox has a cancel that `run` will not dismiss.
+    pub(super) fn has_cancel(&self, run: &Run) -> bool {
+        let applies = |item: &Item| self.bindings.get(&item.number).is_none_or(|binding| binding.holds(run));
+        self.items.iter().any(|item| matches!(item.command, Command::Cancel { .. }) && applies(item))
     }
 
     /// Records that all signals with this name are about to be checked. Returns the item number of the previous check.

@@ -10,6 +10,7 @@ use crate::runtime::leases::HeldLease;
 use crate::runtime::overrides::inherit_timeouts;
 use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
+use crate::storage::bindings;
 use crate::storage::codec::{self, LoadError};
 use crate::telemetry::run_log::log_committed;
 use saga_model::decide::directive::Directive;
@@ -221,6 +222,9 @@ impl RunDriver {
                     self.note_permit_wakeup(stored.at);
                 }
                 self.inbox.note_sender(&item, &stored);
+                if let Some(binding) = bindings::read(&stored) {
+                    self.inbox.bindings.insert(item.number, binding);
+                }
                 if let Some(name) = self.unreadable_signal(&item) {
                     Box::pin(self.hold_unreadable(shared, name, &stored, &mut shared_until)).await?;
                 }

@@ -39,6 +39,7 @@ impl RunDriver {
             body: self.body.state(),
             inbox: &self.inbox.items,
             arrived: &self.inbox.arrived,
+            bindings: &self.inbox.bindings,
             reports: &self.inbox.reports,
             now: shared.clock.now(),
             under_way: self.attempts.busy(),

@@ -1,6 +1,7 @@
 //! The engine's side of the store: encodes entries, messages and payloads, loads journals, and groups writes into
 //! commits.
 
+pub mod bindings;
 pub mod codec;
 pub(crate) mod family;
 pub(crate) mod invocations;

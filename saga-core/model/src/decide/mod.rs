@@ -78,6 +78,7 @@ pub use inbox::late_items::{LateItem, survive_late_item};
 pub use inbox::requested_review::retrying_calls;
 pub use inbox::review_decisions::left;
 pub use inbox::{effect_reports, rewind, skip};
+pub use inputs::binding::Binding;
 pub use inputs::command::{ChildEffect, Command, Item};
 pub use inputs::directive;
 pub use inputs::key_stall::{KeyStall, KeyWait};
@@ -106,7 +107,8 @@ use attempts::start::start;
 use attempts::takeover;
 use calls::deadline;
 use gates::Proposal;
-use inbox::{pauses, requested_review, retry_now};
+use inbox::{bound_items, pauses, requested_review, retry_now};
+use std::collections::BTreeMap;
 use uuid::Uuid;
 use values::handover::Unreadable;
 
@@ -132,6 +134,11 @@ fn respond(at: &Situation<'_>) -> Option<Next> {
         return Some(next);
     }
     if let Some(next) = recovery::record(at) {
+        return Some(next);
+    }
+
+    // A stale item has no effect, so it need not wait for the attempts in flight.
+    if let Some(next) = bound_items::dismiss_stale(at) {
         return Some(next);
     }
 
@@ -195,6 +202,9 @@ pub struct Situation<'a> {
     /// The arrival time of each item in `inbox`.
     #[doc(hidden)]
     pub arrived: &'a [Timestamp],
+    /// The bindings of the unconsumed items that have one, by item number.
+    #[doc(hidden)]
+    pub bindings: &'a BTreeMap<u64, Binding>,
     /// The unconsumed reports of children.
     #[doc(hidden)]
     pub reports: &'a ChildReports,

@@ -79,7 +79,7 @@ fn arbitrary_entries_never_panic_and_rejected_ones_change_nothing() {
                 prop_assert_eq!(&run, &before);
             }
             let body = BodyState::Unknown;
-            let situation = Situation { types: Default::default(), keeps: &[], run: &run, definition, body: &body, inbox: &[], arrived: &[], reports: &ChildReports::default(), now: Timestamp(9), under_way: &[], previous_lease_end: None, store_id: None, recovery: None, server_change: None, fresh: Uuid::nil(), worker: "w", permits: Permits::default(), retries: &RetryDefaults::BUILT_IN };
+            let situation = Situation { types: Default::default(), keeps: &[], run: &run, definition, body: &body, inbox: &[], arrived: &[], bindings: &Default::default(), reports: &ChildReports::default(), now: Timestamp(9), under_way: &[], previous_lease_end: None, store_id: None, recovery: None, server_change: None, fresh: Uuid::nil(), worker: "w", permits: Permits::default(), retries: &RetryDefaults::BUILT_IN };
             let _ = next(&situation);
             let _ = RunSummary::of(&run);
         }
@@ -246,6 +246,7 @@ fn decision(run: &Run, definition: &Definition, now: Timestamp, previous_lease_e
         body: &BodyState::Unknown,
         inbox: &[],
         arrived: &[],
+        bindings: &Default::default(),
         reports: &ChildReports::default(),
         now,
         under_way: &[],

@@ -223,6 +223,7 @@ impl<'a> Driver<'a> {
             body: &turn.body.state,
             inbox: &self.inbox,
             arrived: &self.arrived,
+            bindings: &Default::default(),
             reports: &decide::ChildReports::among(&self.inbox),
             now: self.now,
             previous_lease_end: None,

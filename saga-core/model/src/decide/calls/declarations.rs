@@ -206,6 +206,7 @@ mod tests {
             body: &BodyState::Pending([request].into_iter().collect()),
             inbox: &[],
             arrived: &[],
+            bindings: &Default::default(),
             reports: &ChildReports::default(),
             now: Timestamp(0),
             under_way: &[],

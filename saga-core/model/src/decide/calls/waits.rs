@@ -7,7 +7,7 @@
 
 use crate::decide::calls::deadline;
 use crate::decide::calls::requests::check_open_call;
-use crate::decide::inbox::answers;
+use crate::decide::inbox::{answers, bound_items};
 use crate::decide::inputs::lost_inputs;
 use crate::decide::{BodyState, Item, Next, PendingRequests, Situation};
 use crate::exchange::RequestKind;
@@ -50,7 +50,7 @@ struct Candidate<'a> {
 
 /// Looks for the wait's signal among the first `items` inbox items. Returns `None` if none of them can match.
 fn receive_signal(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, items: usize) -> Option<Next> {
-    let mut candidates = (0..items).filter_map(|index| candidate(at, wait, name, index)).peekable();
+    let mut candidates = (0..items).filter_map(|index| candidate(at, call, wait, name, index)).peekable();
     let oldest = *candidates.peek()?;
     match at.body {
         // Only the body has the type that can deserialize and match the signal.
@@ -67,11 +67,17 @@ fn receive_signal(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: 
 }
 
 /// Returns the inbox item at `index`, if it is a candidate for this wait.
-fn candidate<'a>(at: &Situation<'a>, wait: &WaitState, name: &str, index: usize) -> Option<Candidate<'a>> {
-    if is_late(at, wait, index) {
+fn candidate<'a>(
+    at: &Situation<'a>,
+    call: CallNumber,
+    wait: &WaitState,
+    name: &str,
+    index: usize,
+) -> Option<Candidate<'a>> {
+    let item = &at.inbox[index];
+    if is_late(at, wait, index) || bound_items::is_for_another_wait(at, item, call) {
         return None;
     }
-    let item = &at.inbox[index];
     let (signal, payload) = item.signal()?;
     if WaitName(name).is_for(signal) { Some(Candidate { inbox_number: item.number, payload }) } else { None }
 }

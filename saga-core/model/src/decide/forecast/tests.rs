@@ -35,6 +35,7 @@ impl Worker {
                 body: &BodyState::Pending(PendingRequests::default()),
                 inbox: &self.inbox,
                 arrived: &[],
+                bindings: &Default::default(),
                 reports: &ChildReports::default(),
                 now: self.now,
                 under_way: &under_way,

@@ -1,6 +1,7 @@
 //! The parts of a [`Situation`](super::Situation) that do not come from the journal: inbox items, the body's requests,
 //! permits, and the engine's retry policies.
 
+pub(crate) mod binding;
 pub(crate) mod command;
 pub mod directive;
 pub(crate) mod key_stall;

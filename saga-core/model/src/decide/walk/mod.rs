@@ -132,6 +132,7 @@ impl Walk {
             body: &self.body_state,
             inbox: &self.inbox,
             arrived: &[],
+            bindings: &Default::default(),
             reports: &ChildReports::among(&self.inbox),
             now: self.now,
             under_way: &calls,
