@@ -27,6 +27,7 @@ pub mod schedule;
 pub mod shards;
 #[cfg(feature = "simulate")]
 pub mod simulate;
+pub mod state;
 pub mod store;
 #[cfg(feature = "testing")]
 pub mod testing;

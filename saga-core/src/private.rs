@@ -10,6 +10,7 @@ pub use saga_engine::authoring::{
     SiteOn, StepTable, Steps, StepsOn, UndoContext, UndoOutput, WholeNumber, WithParts, compared, consumed, continued,
     fallback, generated, items, lent, needed, nodes, owned, text, undo_error,
 };
+pub use saga_engine::client::state::generated as state;
 pub use saga_engine::telemetry::terminal::speak_up;
 #[cfg(feature = "schedules")]
 pub use saga_macros::checked_cron;

@@ -51,6 +51,8 @@ pub(crate) enum Takes {
     /// Nothing, or `= true`, or `= false`.
     Switch,
     Path,
+    /// `= Name`, for a type that the macro generates.
+    TypeName,
     /// `= other_saga(..)`, or a closure with one parameter that makes such a call.
     Start,
     /// `(name: Type = expression, ..)`.
@@ -163,6 +165,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
         Takes::Word(&["high", "normal", "low"]),
         "priority = high`, `priority = normal` or `priority = low",
     ),
+    row(Place::Saga, "state", Takes::TypeName, "state = TripState"),
     row(Place::Saga, "keeps", Takes::Keeps, "keeps(charge)` or `keeps(charge if ship)"),
     row(Place::Saga, "after_undo", Takes::Start, "after_undo = |reason| apologise(customer, reason)"),
     row(Place::Saga, "labels", Takes::Labels, "labels(customer: String = order.customer)"),

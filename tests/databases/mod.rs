@@ -16,3 +16,4 @@ mod relay;
 pub(crate) mod restores;
 pub(crate) mod start_keys;
 mod steps;
+mod typed_states;

@@ -23,6 +23,7 @@ pub mod reports;
 pub mod reviews;
 pub mod runs;
 pub mod signals;
+pub mod states;
 pub mod steps;
 pub mod versions;
 pub mod workers;

@@ -38,6 +38,7 @@
 //! | register and tune a library | [`Registrar`], [`ChildrenRunOn`], [`StepPolicy`] |
 //! | start runs | [`Client`], [`Start`], [`StartRun`], [`ClientError`] |
 //! | wait for a run, signal it or cancel it | [`Handle`], [`RunId`], [`RunOutcome`], [`OutcomeOrReview`] |
+//! | `match` on the state of a run | [`state`], [`Handle::state`], [`Client::runs_in_state`] |
 //!
 //! # Operate it
 //!
@@ -124,7 +125,8 @@ pub use saga_core::{
     BuildError, CheckResult, Classify, Client, ClientError, Done, Duplicate, Engine, EngineBuilder, Handle, Label,
     Limit, NameClash, OutcomeOrReview, PayloadCodec, PlainFailure, Priority, RunId, RunOutcome, RunProgress, Saga,
     Settings, SignalWait, Start, StartRun, Status, StepCx, StepError, StepOutput, Timestamp, UndoCx, all, blobs,
-    contract, first, inside, join, operator, outbox, participant, replay, shards, store, time, trace, undo_on_error,
+    contract, first, inside, join, operator, outbox, participant, replay, shards, state, store, time, trace,
+    undo_on_error,
 };
 #[doc(inline)]
 pub use saga_core::{RunContext, hook};

@@ -301,6 +301,7 @@ pub use saga_macros::typed_step as step;
 /// | `labels(customer: String = order.customer)` | values from the inputs by which runs can be filtered; see [`Label`](crate::Label) |
 /// | `exclusive(account)`, `exclusive(account = order.account)` | only one run at a time executes for each value of this input or expression. All sagas that use the same name (`account`) exclude each other |
 /// | `reveal(result, answers, published_state, parameter, ..)` | shows these values although a step of the saga declares `redact` |
+/// | `state = TripState` | generates an enum of the saga's states, which [`Handle::state`](crate::Handle::state) returns; see [`state`](crate::state) |
 /// | `priority = high`, `normal` or `low` | the [`Priority`](crate::Priority) of new runs, unless their start or their parent sets one |
 /// | `continues = v1::trip` | this version takes over the open runs of the named version. It compiles only if those runs can continue under the new body; guard new calls with [`since`](crate::since()) |
 /// | `allow(half_done, ..)` | turns off the named warnings for this saga. Each warning shows its name |

@@ -11,6 +11,8 @@
 //! | [`definition`] | the control-flow graph of a saga, its fingerprint, and the compile-time checks |
 //! | [`journal`] | the entries of a journal, and the fold that turns them into the state of a run |
 //! | [`decide`] | the decision function: from a run, its definition and its inbox to the next action |
+//! | `paths` | the paths through a definition that explain a journal |
+//! | [`position`] | the variant of its saga's state type that a run is in |
 //! | [`outage`] | the state of a circuit breaker: when it probes, and how traffic returns |
 //! | [`exchange`] | the requests of a saga's body, the answers to them, and step failures |
 //! | [`payload`], [`journaled`], [`canonical`], [`value_tree`] | serialized values, and their comparison |
@@ -42,6 +44,7 @@ pub mod participant;
 pub mod paths;
 pub mod payload;
 pub mod period;
+pub mod position;
 pub mod recovery;
 pub mod run;
 #[cfg(feature = "schedules")]

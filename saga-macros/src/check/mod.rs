@@ -11,6 +11,7 @@ mod places;
 mod replies;
 mod saga;
 mod since;
+mod states;
 mod step;
 
 use crate::errors::Errors;

@@ -1,6 +1,6 @@
 //! Checks of a saga or a part: its signature, its properties and its body.
 
-use super::{forbidden, intent, is, lints, replies, since};
+use super::{forbidden, intent, is, lints, replies, since, states};
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{Kind, PartFacts, SagaModel, Site};
@@ -43,6 +43,7 @@ pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
     body(saga, errors);
     since::check(saga, errors);
     intent::check_saga(saga, errors);
+    states::check(saga, errors);
 }
 
 /// Reports all errors and warnings of a part. Returns the facts needed to lint its callers.

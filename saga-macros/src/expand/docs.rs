@@ -1,6 +1,7 @@
 //! Appends a table of the contract to the documentation of a step, part or saga.
 
 use super::outline;
+use super::state::{StateType, transitions};
 use crate::messages::written;
 use crate::model::{Parameter, SagaModel, StepModel};
 use crate::parse::{FunctionItem, Settings, Value, duration};
@@ -59,10 +60,13 @@ pub(crate) fn document_saga(saga: &mut SagaModel) {
     }
     table.list("published state", graph.state.iter().map(|state| written(&state.args)));
     table.result(&saga.item);
+    if let Some(state) = StateType::of(saga) {
+        table.section("States", transitions(&state));
+    }
     table.append_to(&mut saga.item, if saga.is_part { "Part" } else { "Saga" });
 }
 
-/// The rows of a table in Markdown.
+/// The lines of a table in Markdown, and of the sections after it.
 #[derive(Default)]
 struct Table(Vec<String>);
 
@@ -83,6 +87,11 @@ impl Table {
 
     fn row(&mut self, name: &str, value: &str) {
         self.0.push(format!("| {name} | {} |", value.replace('|', "\\|").replace('\n', " ")));
+    }
+
+    fn section(&mut self, heading: &str, lines: Vec<String>) {
+        self.0.extend([String::new(), format!("# {heading}"), String::new()]);
+        self.0.extend(lines);
     }
 
     /// Adds a row with the distinct values, if there are any.

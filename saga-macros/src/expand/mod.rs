@@ -15,6 +15,7 @@ mod own_connection;
 mod part;
 mod part_function;
 mod saga;
+mod state;
 mod step;
 mod step_calls;
 mod step_function;

@@ -4,6 +4,7 @@
 //! Generated code names the awaited path at index `n` by its *alias* `__sn`, such as `__s0`. A saga is *sound* if the
 //! macro has found no error in it.
 
+use super::state::StateType;
 use super::{continues, hooks, inputs, notes, outline, text};
 use crate::errors::Errors;
 use crate::model::{Graph, GraphNode, Kind, Returned, SagaModel, Site, alias, krate_span as spanned};
@@ -27,9 +28,11 @@ pub(super) fn expand(saga: &SagaModel, errors: &Errors) -> Option<TokenStream> {
     }
     let (output, error) = saga.result.as_ref()?;
     let forms = inputs::forms(&saga.krate, &saga.inputs);
-    let implementation = implementation(saga, &forms, output, error, errors);
+    let state = StateType::of(saga);
+    let implementation = implementation(saga, state.as_ref(), &forms, (output, error), errors);
+    let state_items = state.map(|state| state.items(output, error)).unwrap_or_default();
     Some(
-        [text::marker(&saga.item), caller(saga, &forms, &saga.item.attributes.shown), implementation]
+        [text::marker(&saga.item), caller(saga, &forms, &saga.item.attributes.shown), state_items, implementation]
             .into_iter()
             .collect(),
     )
@@ -54,7 +57,13 @@ fn caller(saga: &SagaModel, forms: &TokenStream, shown: &[syn::Attribute]) -> To
 }
 
 /// Generates the trait impls of the marker type and the assertions, in a block that has the aliases in scope.
-fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &Type, errors: &Errors) -> TokenStream {
+fn implementation(
+    saga: &SagaModel,
+    state: Option<&StateType<'_>>,
+    forms: &TokenStream,
+    (output, error): (&Type, &Type),
+    errors: &Errors,
+) -> TokenStream {
     let sound = errors.is_empty() && saga.body.is_some();
     let SagaModel { krate, item, graph, .. } = saga;
     let name = &item.signature.ident;
@@ -68,6 +77,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let hooks = hooks::constants(saga);
     let versions = continues::items(saga, output);
     let since = notes::since(saga);
+    let states = state.map(StateType::constant);
     let steps = steps(&outline::steps(graph));
     let outline = outline::encode(saga, graph);
     let declared = text::code(&saga.settings, &declared(saga, &steps));
@@ -93,6 +103,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let children = text::code(&saga.settings, &super::children::implementation(name, graph));
     let imports = imports(saga);
     let continues = continues::assertion(saga, output, sound);
+    let state = state.map(|state| state.implementations(&text::code(&saga.settings, &written_machine(graph)), sound));
     quote! {
         #(#everywhere)*
         const _: () = { #fallback {
@@ -103,6 +114,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
                 #hooks
                 #versions
                 #since
+                #states
                 type Output = #output;
                 type Error = #error;
                 const OUTLINE: &'static str = #outline;
@@ -122,6 +134,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
             #(#assertions)*
             #warnings
             #continues
+            #state
         } };
     }
 }
@@ -341,9 +354,14 @@ pub(super) fn reading(saga: &SagaModel, graph: &Graph, name: &str, of_parts: &st
 
 /// Returns the source of the `Machine` type for this number of nodes and edges.
 fn machine(graph: &Graph) -> String {
-    let transitions: usize = graph.nodes.iter().map(|node| node.next.len()).sum();
-    let machine = format!("::saga_core::__private::Machine<{}, {transitions}>", graph.nodes.len());
+    let machine = written_machine(graph);
     if graph.parts().is_empty() { machine } else { format!("::saga_core::__private::WithParts<{machine}>") }
+}
+
+/// Like [`machine`], without inlining the parts.
+fn written_machine(graph: &Graph) -> String {
+    let transitions: usize = graph.nodes.iter().map(|node| node.next.len()).sum();
+    format!("::saga_core::__private::Machine<{}, {transitions}>", graph.nodes.len())
 }
 
 /// Imports every awaited path under its alias.

@@ -3,11 +3,13 @@
 mod bodies;
 mod intent;
 mod people;
+mod states;
 mod warnings;
 
 pub(crate) use bodies::*;
 pub(crate) use intent::*;
 pub(crate) use people::*;
+pub(crate) use states::*;
 pub(crate) use warnings::*;
 
 use crate::lint::Lint;

@@ -19,6 +19,7 @@ mod outer_results;
 mod parameters;
 mod patterns;
 mod saga;
+mod states;
 mod step;
 mod walk;
 
@@ -30,4 +31,5 @@ pub(crate) use krate::krate_span;
 pub(crate) use parameters::{Borrowed, Evidence, Parameter, Passed, arguments, evidence_in};
 pub(crate) use patterns::cover;
 pub(crate) use saga::{PartFacts, SagaModel};
+pub(crate) use states::{Callee, FIXED, STARTING, Variant, Variants, snake_case};
 pub(crate) use step::StepModel;

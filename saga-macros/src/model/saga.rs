@@ -163,6 +163,11 @@ impl SagaModel {
         self.settings.paths("parts").map_or(&[], Vec::as_slice)
     }
 
+    /// Returns the name of the enum that `state = ..` asks for.
+    pub(crate) fn state_type(&self) -> Option<&Ident> {
+        self.settings.path("state")?.get_ident()
+    }
+
     /// Returns the name and version of a part that declares its own `version`.
     pub(crate) fn part_version(&self) -> Option<(String, u32)> {
         if !self.is_part {

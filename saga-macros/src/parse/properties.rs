@@ -341,6 +341,13 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
         Takes::Labels => Value::Labels(list(input, Label::parse, error)?),
         Takes::Names => Value::Names(list(input, Ident::parse, error)?),
         Takes::Path => Value::Path(after_equals(input, Path::parse_mod_style, error)?),
+        Takes::TypeName => {
+            let name = after_equals(input, Ident::parse, error)?;
+            if !is_capitalized(&name) {
+                return Err(error());
+            }
+            Value::Path(name.into())
+        }
         Takes::Word(words) => {
             let given = after_equals(input, Ident::parse_any, error)?;
             if words.iter().all(|word| given != word) {

@@ -6,6 +6,7 @@ mod graphs;
 mod ignored_outputs;
 mod incomplete_items;
 mod keys;
+mod states;
 mod table;
 
 use proc_macro2::TokenStream;

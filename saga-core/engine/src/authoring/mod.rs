@@ -70,7 +70,9 @@ pub use plain_failure::{Classify, PlainFailure, Unstored};
 pub use race::Race;
 pub use requests::{Answers, AskedOf, Reply, Request, Shows, answer_request, publish_state, request};
 pub(crate) use saga_inputs::{full_saga_readers, saga_reader};
-pub use saga_type::{Awaits, Begun, Body, BodyFuture, RunsOn, SagaType, SentTo, SignalShape, Start, continued};
+pub use saga_type::{
+    Awaits, Begun, Body, BodyFuture, MachineOf, RunsOn, SagaType, SentTo, SignalShape, Start, continued,
+};
 pub(crate) use saga_type::{can_begin, check_sent_to, check_signal_type, identity_of, shapes};
 pub use signals::{Matching, Signal, SignalForm, compared};
 pub use step::{Attempt, Step, StoreFailure};

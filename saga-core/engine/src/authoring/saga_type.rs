@@ -8,7 +8,7 @@ use super::signals::{Signal, SignalForm};
 use super::step_table::StepTable;
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::outline::Chain;
-use saga_model::definition::{Checked, Definition, NodeKind, Revealed};
+use saga_model::definition::{Checked, Definition, NodeKind, Revealed, States};
 use saga_model::exchange::{DecodeError, EncodeError, Exchange, Saga, SignalReader};
 use saga_model::journaled::Journaled;
 use saga_model::payload::Payload;
@@ -141,6 +141,9 @@ pub trait SagaType: Sized + 'static {
     /// The items of `keeps(..)`.
     #[doc(hidden)]
     const KEEPS: &'static [saga_model::contract::Keep] = &[];
+    /// The mapping to the saga's state type, if it declares `state`.
+    #[doc(hidden)]
+    const STATES: Option<&'static States> = None;
     /// The type that builds the definition.
     #[doc(hidden)]
     type Machine: MachineOf<Self>;

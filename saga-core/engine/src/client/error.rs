@@ -77,6 +77,13 @@ pub enum ClientError {
         /// The event that prevents an answer, such as the end of the run.
         why: &'static str,
     },
+    /// The run has left the state whose handle was used, so the call has had no effect.
+    #[error("run {run} has moved on since its state was read, so nothing was done")]
+    #[non_exhaustive]
+    MovedOn {
+        /// The ID of the run.
+        run: RunId,
+    },
     /// The schedule does not exist, or does not allow the action.
     #[error("schedule `{name}`: {why}")]
     Schedule {

@@ -15,6 +15,7 @@ mod requests;
 #[cfg(feature = "schedules")]
 pub mod schedules;
 pub mod start;
+pub mod state;
 pub mod status;
 pub mod step_view;
 pub mod untyped_handle;

@@ -272,6 +272,9 @@ impl RequestTracker {
             Entry::SignalDiscarded { item, .. } if item == self.number => {
                 RequestResult::Unanswered("the saga cannot read the request, and has discarded it")
             }
+            Entry::Dismissed { item, .. } if item == self.number => {
+                RequestResult::Unanswered("the run has left the state for which the request was meant")
+            }
             Entry::BranchesLost { lost, .. } if self.received.is_some_and(|wait| lost.contains(&wait)) => {
                 RequestResult::Unanswered("the branch that received it has lost a race, and is undone")
             }

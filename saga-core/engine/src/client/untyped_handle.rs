@@ -247,7 +247,7 @@ impl UntypedHandle {
         }
     }
 
-    async fn ended(&self, row: RunRow) -> Result<Completion, ClientError> {
+    pub(crate) async fn ended(&self, row: RunRow) -> Result<Completion, ClientError> {
         match codec::last_entry(&*self.client.store, self.client.encoding(), row.run, row.length).await? {
             Entry::Ended { end } => Ok(Completion { end, error: row.error }),
             other => Err(ClientError::Journal(format!("the last entry of an ended run is `{}`", other.kind()))),
@@ -337,19 +337,23 @@ impl UntypedHandle {
     /// Posts a message. Returns the turn that received it, as far as the store can tell, and its inbox number.
     pub(crate) fn deliver(&self, message: Message, once: Option<String>) -> ClientFuture<'_, (RunId, u64)> {
         Box::pin(async move {
-            let client = &self.client;
             // A later turn may run another version.
             let turn = if self.saga.is_endless() { Some(self.row().await?) } else { None };
             let (run, definition) = match &turn {
                 Some(row) => (row.run, &row.definition),
                 None => (self.run, &self.definition),
             };
-            // Ignore a store error here: posting the signal reports it.
-            let read = || async { Ok(client.store.described(definition).await.unwrap_or_default()) };
-            let check = |values: &_| check_signal(values, definition, message.name, &message.payload);
-            client.descriptions.check(definition, read, check).await?;
+            self.check_message(definition, &message).await?;
             self.post_message(run, message, once).await
         })
+    }
+
+    /// Fails if the workers of this definition are known to be unable to deserialize the message.
+    pub(crate) async fn check_message(&self, definition: &DefinitionRow, message: &Message) -> Result<(), ClientError> {
+        // Ignore a store error here: posting the signal reports it.
+        let read = || async { Ok(self.client.store.described(definition).await.unwrap_or_default()) };
+        let check = |values: &_| check_signal(values, definition, message.name, &message.payload);
+        self.client.descriptions.check(definition, read, check).await
     }
 
     /// Like [`Handle::send_once`](crate::Handle::send_once), for the simulator, which does not know the signal types.

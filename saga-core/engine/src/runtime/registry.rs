@@ -14,8 +14,8 @@ use saga_model::contract::{Breaker, Keep, KeyMemory, QuietPeriod, RaisedTimeout}
 use saga_model::decide::{RetryDefaults, skip, steps_beside_a_pivot};
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::{
-    Definition, LimitNotes, NodeKind, On, OnceNotes, Origin, ResultShapes, Revealed, Revision, SignalNotes, StepNotes,
-    StoredDefinition, Values,
+    Definition, LimitNotes, NodeKind, OnceNotes, Origin, ResultShapes, Revealed, Revision, SignalNotes, States,
+    StepNotes, StoredDefinition, Values,
 };
 use saga_model::exchange::{CallReaders, DecodeError};
 use saga_model::journal::{Entry, RulesVersion, Run};
@@ -44,6 +44,7 @@ pub(crate) struct RegisteredSaga {
     pub(super) input_uses: InputUses,
     pub(crate) has_parts: bool,
     pub(crate) keeps: &'static [Keep],
+    pub(crate) states: Option<&'static States>,
     pub(crate) exclusive: Option<Exclusive>,
     /// Whether `exclusive` comes from a later version of the saga.
     pub(crate) inherits_exclusive: bool,
@@ -115,6 +116,7 @@ impl RegisteredSaga {
             revealed: S::revealed(),
             has_parts: S::HAS_PARTS,
             keeps: S::KEEPS,
+            states: S::STATES,
             exclusive: S::ALONE,
             inherits_exclusive: false,
             identity: identity_of::<S>(),
@@ -448,7 +450,6 @@ impl Registry {
         let approvals = saga.definition.calls().filter(|(_, family)| family.has_approval);
         let writes = saga.definition.steps().into_iter().filter(|step| !step.is_read_only());
         let provisional = saga.definition.steps().into_iter().filter(|step| step.is_provisional());
-        let success_edges = (0..).zip(saga.definition.edges).filter(|(_, edge)| edge.on == On::Done);
         let is_skippable = |step: &&str| skip::is_skippable(saga.definition, saga.keeps, &saga.unused_outputs, step);
         // If another body has started the runs, it may have passed its parameters elsewhere, so they stay hidden.
         let unredacted_parameters =
@@ -462,7 +463,8 @@ impl Registry {
             configured_owner: if saga.has_configured_owner { Some(saga.definition.owner.to_owned()) } else { None },
             revision: Some(saga.revision()),
             is_exclusive: Some(saga.exclusive.is_some()),
-            success_edges: success_edges.map(|(index, _)| index).collect(),
+            success_edges: saga.definition.success_edges(),
+            state_names: saga.states.map(States::names_by_node).unwrap_or_default(),
             unredacted_parameters,
             revealed: saga.revealed.clone(),
             continued_by: if saga.is_continued() { Some(saga.definition.version) } else { None },

@@ -21,6 +21,7 @@ pub mod outline;
 mod parts;
 mod reach;
 mod revision;
+mod states;
 mod stored;
 mod values;
 
@@ -38,11 +39,13 @@ pub(crate) use node_set::{Follow, NodeSet};
 pub use origin::Origin;
 pub use parts::{Spliced, SplicedNotes, part_node};
 pub use revision::{Difference, PartVersions, Revision};
+pub use states::{CallVariant, States};
 pub use stored::{Promise, Shape, StoredDefinition, StoredEdge, StoredNode};
 pub use values::{LimitNotes, OnceNotes, ResultShapes, Revealed, SignalNotes, StepNotes, Values};
 
 use crate::contract::{Reversibility, StepContract};
 use core::time::Duration;
+use std::collections::BTreeSet;
 
 /// The control-flow graph and the settings of a saga. `#[saga]` generates it as `SagaType::DEFINITION`.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -189,6 +192,12 @@ impl Definition {
         }
         let Node { first, edges, .. } = self.nodes[node];
         self.edges.split_at(first as usize).1.split_at(edges as usize).0
+    }
+
+    /// Returns the indices of the edges that only a successful step takes.
+    #[doc(hidden)]
+    pub fn success_edges(&self) -> BTreeSet<usize> {
+        (0..self.edges.len()).filter(|edge| self.edges[*edge].on == On::Done).collect()
     }
 
     /// Returns whether a step of this saga or of a descendant redacts a value.

@@ -90,6 +90,9 @@ pub struct Values {
     /// The indices of the edges that only a successful step takes. A stored edge does not tell this.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub success_edges: BTreeSet<usize>,
+    /// The names of the variants of the saga's state type, by node. Empty if it has no state type.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub state_names: BTreeMap<usize, String>,
     /// The parameters that provably never reach a redacted input of a step. Empty if the saga redacts nothing.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub unredacted_parameters: BTreeSet<String>,
@@ -283,6 +286,7 @@ impl Values {
         values.beside_pivot = later.beside_pivot;
         // The graph is that of the later version, whose body may also redact other values.
         values.success_edges = later.success_edges;
+        values.state_names = later.state_names;
         values.unredacted_parameters = BTreeSet::new();
         values.continued_by = later.continued_by;
         let later_definition: StoredDefinition = serde_json::from_str(stored).ok()?;

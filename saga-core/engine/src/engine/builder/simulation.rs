@@ -8,7 +8,7 @@ use crate::runtime::registry::RegisteredSaga;
 use crate::storage::new_run::row_of;
 use saga_model::contract::{Breaker, Keep, Limit};
 use saga_model::decide::RetryDefaults;
-use saga_model::definition::{Definition, PartVersions};
+use saga_model::definition::{Definition, PartVersions, States};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::Store;
@@ -30,6 +30,8 @@ pub struct Declarations {
     pub exclusive: Option<Exclusive>,
     /// The items of `keeps(..)`.
     pub keeps: &'static [Keep],
+    /// The mapping to its state type, if it has one.
+    pub states: Option<&'static States>,
     /// The steps whose output the saga never uses.
     pub unused_outputs: Vec<&'static str>,
     /// The business keys, by step name.
@@ -57,6 +59,7 @@ impl Declarations {
             exclusive: if saga.inherits_exclusive { None } else { saga.exclusive },
             part_versions: saga.since.part_versions(),
             keeps: saga.keeps,
+            states: saga.states,
             unused_outputs: saga.unused_outputs.clone(),
             once: steps().filter_map(|(step, extras)| Some((*step, extras.once?))).collect(),
             limits: steps().filter_map(|(step, extras)| Some((*step, extras.limit?))).collect(),

@@ -19,6 +19,7 @@ mod warnings;
 mod wrapper;
 
 pub(super) use layout::Layout;
+pub(super) use pivots::after_a_pivot;
 pub(super) use required::is_loop;
 pub(super) use rules::{Analysis, Violation};
 pub use warnings::PartSummary;

@@ -148,6 +148,23 @@ impl Pivots {
     }
 }
 
+/// Returns the nodes at which an irreversible call may have completed.
+pub(in crate::definition) const fn after_a_pivot(definition: &Definition) -> NodeSet {
+    let mut after = NodeSet::NONE;
+    if !definition.has_pivot() {
+        return after;
+    }
+    let pivots = Pivots::of(definition, &Layout::of(definition));
+    let mut node = 0;
+    while node < definition.nodes.len() {
+        if pivots.at(node).is_some() {
+            after = after.with(node);
+        }
+        node += 1;
+    }
+    after
+}
+
 impl Definition {
     /// Returns whether an irreversible call can run concurrently with a call of this step.
     pub(crate) fn has_pivot_beside(&self, step: &str) -> bool {

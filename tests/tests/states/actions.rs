@@ -1,0 +1,284 @@
+//! A handle acts on the state that it was read in, or reports that the run has moved on.
+
+use super::reading::{SeasonState, season};
+use super::{OrderState, expect_state, order};
+use crate::fixtures::{Act, Decision, FakeRemote, Refusal, RemoteError};
+use crate::harness::{Failed, Go, Harness, charge, let_workers_run, outcome};
+use saga_core::store::{MemoryStore, Store, Write};
+use saga_core::time::{days, hours, seconds};
+use saga_core::{
+    CancelResult, Client, ClientError, Handle, RunOutcome, Saga, SagaType, Signal, StepCx, all, answer_request, first,
+    request, saga, signal, step,
+};
+use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+#[track_caller]
+fn assert_moved_on<T: std::fmt::Debug>(result: Result<T, ClientError>) {
+    assert!(matches!(result, Err(ClientError::MovedOn { .. })), "{result:?}");
+}
+
+/// Pays each of two invoices after its own approval.
+#[saga(version = 1, owner = "accounts", state = InvoicesState)]
+pub async fn invoices(cx: &mut Saga) -> Result<(), Failed> {
+    for cents in [100, 200] {
+        signal::<Go>(cx).forever().await;
+        charge(cx, cents).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_second_click_does_not_approve_the_next_invoice() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<invoices>().start().await.unwrap();
+    let run = engine.start(invoices()).await.unwrap();
+    let_workers_run().await;
+    let page = expect_state!(run, InvoicesState::WaitForGo);
+    page.send(Go).await.unwrap();
+    let_workers_run().await;
+
+    assert_moved_on(page.send(Go).await);
+    assert_moved_on(page.cancel("anna", "too much").await);
+    let_workers_run().await;
+    assert_eq!(harness.remote.sent(), ["charge"]);
+    expect_state!(run, InvoicesState::WaitForGo);
+}
+
+#[tokio::test(start_paused = true)]
+async fn of_two_concurrent_senders_exactly_one_is_accepted() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<invoices>().start().await.unwrap();
+    let run = engine.start(invoices()).await.unwrap();
+    let_workers_run().await;
+    let page = expect_state!(run, InvoicesState::WaitForGo);
+
+    let (anna, bob) = tokio::join!(page.send(Go), page.send(Go));
+    anna.unwrap();
+    assert_moved_on(bob);
+    let_workers_run().await;
+    assert_eq!(harness.remote.sent(), ["charge"]);
+    assert_eq!(run.status().await.unwrap().unconsumed_signals, 0);
+}
+
+/// Delays each post until the workers are idle, as a sender that stalls after its last look at the run.
+struct SlowPosts;
+
+impl Interceptor for SlowPosts {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
+        Box::pin(async move {
+            tokio::time::sleep(seconds(60)).await;
+            store.commit(writes).await
+        })
+    }
+}
+
+async fn stalling<S: SagaType>(store: &Arc<MemoryStore>, run: &Handle<S>) -> Handle<S> {
+    Client::new(Arc::new(InterceptedStore::new(store.clone(), Arc::new(SlowPosts)))).run(run.id()).await.unwrap()
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_run_dismisses_a_signal_and_a_cancel_that_arrive_after_it_has_moved_on() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<invoices>().start().await.unwrap();
+    let run = engine.start(invoices()).await.unwrap();
+    let_workers_run().await;
+    let page = expect_state!(stalling(&harness.store, &run).await, InvoicesState::WaitForGo);
+
+    let overtakes = async {
+        tokio::time::sleep(seconds(1)).await;
+        run.send(Go).await.unwrap();
+    };
+    let (sent, cancelled, ()) = tokio::join!(page.send(Go), page.cancel("anna", "too much"), overtakes);
+    assert_moved_on(sent);
+    assert_moved_on(cancelled);
+    let_workers_run().await;
+    assert_eq!(harness.remote.sent(), ["charge"]);
+
+    // The dismissed cancel does not block a later one.
+    assert_eq!(run.cancel("anna", "enough").await.unwrap(), CancelResult::Accepted);
+    assert_eq!(outcome!(run), RunOutcome::Cancelled("cancelled by anna: enough".to_owned()));
+}
+
+/// Takes ten minutes, unless the run is cancelled.
+#[step(no_undo, idempotent, timeout = "1h")]
+pub async fn render(cx: &StepCx<FakeRemote>) -> Result<(), RemoteError> {
+    tokio::select! {
+        () = cx.cancelled() => cx.env().note("interrupted"),
+        () = tokio::time::sleep(seconds(600)) => cx.env().note("rendered"),
+    }
+    Ok(())
+}
+
+#[saga(version = 1, owner = "studio", state = FilmState)]
+pub async fn film(cx: &mut Saga) -> Result<(), Failed> {
+    signal::<Go>(cx).forever().await;
+    render(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_cancel_for_the_current_state_interrupts_its_step() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<film>().start().await.unwrap();
+    let run = engine.start(film()).await.unwrap();
+    let_workers_run().await;
+    let page = expect_state!(stalling(&harness.store, &run).await, FilmState::WaitForGo);
+    let overtakes = async {
+        tokio::time::sleep(seconds(1)).await;
+        run.send(Go).await.unwrap();
+    };
+    assert_moved_on(tokio::join!(page.cancel("anna", "stale"), overtakes).0);
+    let_workers_run().await;
+    assert_eq!(harness.remote.notes(), [""; 0]);
+
+    expect_state!(run, FilmState::Render).cancel("anna", "current").await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Cancelled("cancelled by anna: current".to_owned()));
+    assert_eq!(harness.remote.notes(), ["interrupted"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_signal_for_one_turn_does_not_reach_the_same_wait_of_the_next() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<season>().start().await.unwrap();
+    let run = engine.start(season(2)).await.unwrap();
+    let_workers_run().await;
+    let page = expect_state!(run, SeasonState::WaitForGo);
+    engine.stop(seconds(1)).await;
+    run.send(Go).await.unwrap();
+
+    // Only a worker can tell whether the earlier signal ends the wait.
+    let restarts = async {
+        tokio::time::sleep(hours(1)).await;
+        harness.worker().saga::<season>().start().await.unwrap()
+    };
+    let (sent, _engine) = tokio::join!(page.send(Go), restarts);
+    assert_moved_on(sent);
+    let_workers_run().await;
+    assert_ne!(expect_state!(run, SeasonState::WaitForGo).id(), page.id());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_handle_answers_without_a_worker() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<order>().start().await.unwrap();
+    let client = Client::new(harness.store.clone());
+    let mut runs = Vec::new();
+    for cents in 1..=3 {
+        runs.push(client.start(order(cents)).await.unwrap());
+    }
+    let_workers_run().await;
+    engine.stop(seconds(1)).await;
+
+    let approved = expect_state!(runs[0], OrderState::WaitForDecision);
+    approved.send(Decision::Approve).await.unwrap();
+    assert_moved_on(approved.send(Decision::Reject).await);
+
+    let cancelled = expect_state!(runs[1], OrderState::WaitForDecision);
+    cancelled.cancel("anna", "wrong size").await.unwrap();
+    assert_moved_on(cancelled.send(Decision::Approve).await);
+
+    tokio::time::sleep(days(4)).await;
+    assert_moved_on(expect_state!(runs[2], OrderState::WaitForDecision).send(Decision::Approve).await);
+
+    let _engine = harness.worker().saga::<order>().start().await.unwrap();
+    tokio::time::sleep(days(2)).await;
+    assert_eq!(outcome!(runs[0]), RunOutcome::Completed(1));
+    assert!(matches!(outcome!(runs[1]), RunOutcome::Cancelled(_)));
+    assert_eq!(outcome!(runs[2]), RunOutcome::Refused(Refusal::Expired));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cancel_during_a_step_undoes_that_step() {
+    let harness = Harness::new();
+    harness.remote.always("charge", Act::Hold);
+    let engine = harness.worker().saga::<order>().start().await.unwrap();
+    let run = engine.start(order(5)).await.unwrap();
+    let_workers_run().await;
+    expect_state!(run, OrderState::Charge).cancel("anna", "wrong size").await.unwrap();
+    harness.remote.release("charge");
+    assert!(matches!(outcome!(run), RunOutcome::Cancelled(_)));
+    assert_eq!(harness.remote.sent(), ["charge", "refund"]);
+}
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+#[signal(matching = voter)]
+pub struct Vote {
+    voter: String,
+}
+
+#[saga(version = 1, owner = "board", state = BallotState)]
+pub async fn ballot(cx: &mut Saga) -> Result<Vec<String>, Failed> {
+    all!(cx, voter in ["anna", "bob"] => { Ok(signal::<Vote>(cx).matching(voter).forever().await.voter) }).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_signal_goes_to_the_wait_that_matches_its_value() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<ballot>().start().await.unwrap();
+    let run = engine.start(ballot()).await.unwrap();
+    let_workers_run().await;
+    let page = expect_state!(run, BallotState::WaitForVote);
+    let vote = |voter: &str| Vote { voter: voter.to_owned() };
+
+    let error = page.send(vote("eve")).await.unwrap_err().to_string();
+    assert_eq!(error, r#"the signal `Vote` is not sent: the run waits for `Vote["anna"]`, not for `Vote["eve"]`"#);
+    page.send(vote("bob")).await.unwrap();
+    assert_moved_on(page.send(vote("bob")).await);
+    page.send(vote("anna")).await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(vec!["anna".to_owned(), "bob".to_owned()]));
+}
+
+#[saga(version = 1, owner = "board", state = ChoiceState)]
+pub async fn choice(cx: &mut Saga) -> Result<bool, Failed> {
+    first!(
+        cx,
+        {
+            signal::<Go>(cx).forever().await;
+            Ok(true)
+        },
+        {
+            let _ = signal::<Decision>(cx).forever().await;
+            Ok(false)
+        },
+    )
+    .await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_state_accepts_the_signals_of_its_concurrent_branches() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<choice>().start().await.unwrap();
+    let run = engine.start(choice()).await.unwrap();
+    let_workers_run().await;
+    let page = expect_state!(run, ChoiceState::WaitForGo);
+    page.send(Decision::Reject).await.unwrap();
+    assert_moved_on(page.send(Go).await);
+    assert_eq!(outcome!(run), RunOutcome::Completed(false));
+}
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+#[signal(answer = u32)]
+pub struct NextTicket;
+
+#[saga(version = 1, owner = "counter", state = CounterState)]
+pub async fn counter(cx: &mut Saga) -> Result<(), Failed> {
+    for ticket in 1..=2 {
+        let (_, reply) = request::<NextTicket>(cx).forever().await;
+        answer_request(cx, reply, ticket).await;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_handle_asks_its_request_once() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<counter>().start().await.unwrap();
+    let run = engine.start(counter()).await.unwrap();
+    let_workers_run().await;
+    let page = expect_state!(run, CounterState::WaitForNextTicket);
+    assert_eq!(page.ask(NextTicket).await.unwrap(), 1);
+    assert_moved_on(page.ask(NextTicket).await);
+    assert_eq!(expect_state!(run, CounterState::WaitForNextTicket).ask(NextTicket).await.unwrap(), 2);
+}
