@@ -1,7 +1,7 @@
 //! A diagram tells the truth: the outcomes at its nodes, its edges and their labels.
 
 use crate::positions::reaches;
-use crate::run_page::{open_console, visit_run};
+use crate::run_page::{open_console, texts, visit, visit_run};
 use crate::shapes::{Failed, Go, book, each, price, rebooking, settings, shapes, trip};
 use crate::shop::{Act, FakeRemote, RemoteError};
 use saga_core::definition::{Definition, StoredDefinition};
@@ -234,4 +234,30 @@ async fn the_labels_of_many_arms_in_a_loop_touch_nothing() {
     run.send(Bid::Counter { cents: 900, is_final: false }).await.unwrap();
     reaches(&shapes, run.id(), "Bid:Waiting*2@ book:- log:Passed price:- log:-").await;
     visit_run(&open_console(&shapes.client).await, "position-auction", run.id()).await;
+}
+
+#[saga(version = 1, owner = "tests", state = BookingState)]
+pub async fn booking(cx: &mut Saga) -> Result<(), Failed> {
+    book(cx, 1).await?;
+    signal::<Go>(cx).forever().await;
+    print(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_diagram_has_the_names_of_the_state_type() {
+    skip_without!(Chromium);
+    let shapes = shapes().await;
+    let builder = Engine::builder(shapes.store.clone(), shapes.remote.clone()).settings(settings());
+    let engine = builder.saga::<booking>().start().await.unwrap();
+    let run = engine.start(booking()).await.unwrap();
+    shapes.until(run.id(), "waits for the signal Go").await;
+
+    let browser = open_console(&shapes.client).await;
+    visit_run(&browser, "position-typed", run.id()).await;
+    assert_eq!(texts(&browser, "p.position").await, [format!("Now at: {}", run.state().await.unwrap().kind())]);
+    let names = ".node.step text.name, .node.wait text.name";
+    assert_eq!(texts(&browser, names).await, ["Book", "WaitForGo", "Print"]);
+    visit(&browser, "saga-typed", "/sagas/booking/1").await;
+    assert_eq!(texts(&browser, names).await, ["Book", "WaitForGo", "Print"]);
 }

@@ -88,7 +88,7 @@ const COVERED_LABELS: &str = "const all = (selector) => [...document.querySelect
     }).map((label) => label.textContent)";
 
 /// Checks a page at both widths, and leaves it open at the larger one.
-async fn visit(browser: &Browser, name: &str, path: &str) {
+pub async fn visit(browser: &Browser, name: &str, path: &str) {
     let colours: &[bool] = if std::env::var_os("SAGA_CONSOLE_PICTURES").is_some() { &[true, false] } else { &[false] };
     browser.open(path).await;
     for (width, dark) in [390, 1280].into_iter().flat_map(|width| colours.iter().map(move |dark| (width, *dark))) {

@@ -19,7 +19,7 @@ const MAX_FITTING_WIDTH: i32 = 900;
 pub(crate) fn draw_run(context: &RequestContext, diagram: &Diagram) -> Markup {
     let at = |here: Here| {
         let nodes = diagram.nodes.iter().filter(move |node| node.mark.here == Some(here));
-        nodes.map(|node| node.text.as_str()).collect::<Vec<_>>().join(", ")
+        nodes.map(Node::label).collect::<Vec<_>>().join(", ")
     };
     let places = [("Now at", at(Here::At)), ("Now after", at(Here::After)), ("Now at one of", at(Here::Perhaps))];
     html! {
@@ -34,7 +34,7 @@ pub(crate) fn draw_run(context: &RequestContext, diagram: &Diagram) -> Markup {
 }
 
 pub(crate) fn draw(context: &RequestContext, diagram: &Diagram) -> Markup {
-    let widths: Vec<i32> = diagram.nodes.iter().map(|node| width(&node.text, &caption(node))).collect();
+    let widths: Vec<i32> = diagram.nodes.iter().map(|node| width(node.label(), &caption(node))).collect();
     let edge = |edge: &diagram::Edge| Edge {
         from: edge.from,
         to: edge.to,
@@ -109,13 +109,14 @@ fn draw_node(node: &Node, NodeBox { x, y, width }: NodeBox) -> Markup {
     });
     html! {
         g class={ "node " (kind) " " (colour) } aria-current=[node.mark.here.filter(|here| *here != Here::Perhaps).map(|_| "step")] {
+            @if node.state.is_some() { title { (node.text) } }
             @if flag.is_some() { rect.ring x=(left - 4) y=(y - 4) width=(width + 8) height=(HEIGHT + 8) rx=(radius + 4) {} }
             @if matches!(node.kind, Kind::Gateway | Kind::Control) {
                 @let middle = y + HEIGHT / 2;
                 path.box d=(format!("M{left} {middle}L{} {y}H{}L{right} {middle}l-10 {}H{}z", left + 10, right - 10, HEIGHT / 2, left + 10)) {}
             } @else { rect.box x=(left) y=(y) width=(width) height=(HEIGHT) rx=(radius) {} }
             @if node.kind == Kind::Child { path.sides d=(format!("M{} {y}v{HEIGHT}M{} {y}v{HEIGHT}", left + 6, right - 6)) {} }
-            text.name x=(x) y=(y + if caption.is_empty() { 24 } else { 17 }) { (node.text) }
+            text.name x=(x) y=(y + if caption.is_empty() { 24 } else { 17 }) { (node.label()) }
             @if !caption.is_empty() { text.under x=(x) y=(y + 32) { (caption) } }
             @if let Some(flag) = flag {
                 rect.flag x=(left - 8) y=(y - 11) width="38" height="14" rx="7" {}

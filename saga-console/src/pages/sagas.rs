@@ -101,7 +101,7 @@ async fn page(context: &RequestContext, saga: &str, version: u32, form_error: Op
             section {
                 h2 { "Definition " code { (row.definition.fingerprint) } }
                 @match stored {
-                    Some(stored) => { (diagram::draw(context, &Diagram::of(stored))) (step_table(stored)) }
+                    Some(stored) => { (diagram::draw(context, &Diagram::described(stored, &row.machine))) (step_table(stored)) }
                     None => p.empty { "This definition was registered by a newer version of the library, and this console cannot read it." }
                 }
             }

@@ -81,8 +81,8 @@ impl Operator {
         // Bypass the cache of definitions: a version that `continues` this one replaces the stored graph.
         let text = self.client.description(&self.client.definition_row(id).await?).await?.unwrap_or_default();
         let Ok(definition) = serde_json::from_str::<StoredDefinition>(&text) else { return Ok(None) };
-        let Some(run) = run else { return Ok(Some(Diagram::of(&definition))) };
-        let success_edges = Values::read(&text).unwrap_or_default().success_edges;
+        let Some(run) = run else { return Ok(Some(Diagram::described(&definition, &text))) };
+        let values = Values::read(&text).unwrap_or_default();
         // A parent's journal can lag behind its children, and never learns what they do after it has ended.
         let mut children = BTreeMap::new();
         let live = Vec::from_iter(run.live_children().map(|(_, child)| child));
@@ -91,7 +91,7 @@ impl Operator {
                 children.insert(row.run, row.state);
             }
         }
-        let mut diagram = Diagram::of_run(&definition, &success_edges, run, entries, &children);
+        let mut diagram = Diagram::of_run(&definition, &values, run, entries, &children);
         // Do not link to a child that was purged, or that the principal may not see.
         for mark in diagram.nodes.iter_mut().map(|node| &mut node.mark) {
             if let Some(child) = mark.child

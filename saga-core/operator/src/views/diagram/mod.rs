@@ -10,7 +10,7 @@ mod possible;
 pub use marks::{Here, Mark, Visit};
 
 use saga_model::contract::Reversibility;
-use saga_model::definition::{Shape, StoredDefinition};
+use saga_model::definition::{Shape, StoredDefinition, Values};
 use saga_model::journal::Run;
 use saga_model::paths::{Agreement, Fork, Graph, Role};
 use saga_store::StoredEntry;
@@ -36,6 +36,8 @@ pub struct Node {
     pub kind: Kind,
     /// The label. For a step or child, this is its name.
     pub text: String,
+    /// The variant of the saga's state type that stands for this step, wait, child or part, if the saga has such a type.
+    pub state: Option<String>,
     /// A short explanation, such as a step's reversibility; empty if there is none.
     pub caption: &'static str,
     /// The state of the run at this node.
@@ -84,22 +86,37 @@ pub struct Edge {
 impl Diagram {
     /// Returns the diagram of a definition, without a run.
     pub fn of(definition: &StoredDefinition) -> Diagram {
-        Diagram::build(definition, &Graph::of(definition, &BTreeSet::new()), &[], &Agreement::default())
+        Diagram::described(definition, "")
     }
 
-    pub(crate) fn of_run(
+    /// Like [`Diagram::of`], with the names of the state type from the saga's stored description.
+    #[doc(hidden)]
+    pub fn described(definition: &StoredDefinition, description: &str) -> Diagram {
+        let values = Values::read(description).unwrap_or_default();
+        Diagram::build(definition, &values, &Graph::of(definition, &BTreeSet::new()), &[], &Agreement::default())
+    }
+
+    /// Returns the diagram of a run.
+    #[doc(hidden)]
+    pub fn of_run(
         definition: &StoredDefinition,
-        success_edges: &BTreeSet<usize>,
+        values: &Values,
         run: &Run,
         entries: &[StoredEntry],
         children: &marks::ChildStates,
     ) -> Diagram {
-        let graph = Graph::of(definition, success_edges);
+        let graph = Graph::of(definition, &values.success_edges);
         let (marks, agreement) = marks::marks(&graph, run, entries, children);
-        Diagram::build(definition, &graph, &marks, &agreement)
+        Diagram::build(definition, values, &graph, &marks, &agreement)
     }
 
-    fn build(definition: &StoredDefinition, graph: &Graph<'_>, marks: &[Mark], agreement: &Agreement) -> Diagram {
+    fn build(
+        definition: &StoredDefinition,
+        values: &Values,
+        graph: &Graph<'_>,
+        marks: &[Mark],
+        agreement: &Agreement,
+    ) -> Diagram {
         // These nodes only structure the graph. Their incoming edges lead to their successor instead.
         let successor = |node: usize| {
             let is_hidden = node > 0 && matches!(graph.roles[node], Role::BranchEnd | Role::Race);
@@ -114,7 +131,8 @@ impl Diagram {
         let shown: Vec<usize> = (0..graph.roles.len()).filter(is_shown).collect();
         let node = |index: &usize| {
             let (kind, text, caption) = describe(definition, graph, *index);
-            Node { kind, text: text.to_owned(), caption, mark: marks.get(*index).cloned().unwrap_or_default() }
+            let state = values.state_names.get(index).cloned();
+            Node { kind, text: text.to_owned(), state, caption, mark: marks.get(*index).cloned().unwrap_or_default() }
         };
         let edge = |index: &usize| {
             let stored = &graph.edges[*index];
@@ -165,6 +183,13 @@ impl Diagram {
             }
         }
         Diagram { nodes, edges, is_traced: self.is_traced }
+    }
+}
+
+impl Node {
+    /// Returns the name to draw: the variant of the saga's state type, or else the node's text.
+    pub fn label(&self) -> &str {
+        self.state.as_deref().unwrap_or(&self.text)
     }
 }
 
