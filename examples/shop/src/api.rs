@@ -1,8 +1,8 @@
 //! The routes with which customers place, follow and cancel orders.
 
-use crate::db::{self, OrderRow};
+use crate::db::{self, OrderRow, OrderStatus};
 use crate::error::ApiError;
-use crate::order::{Parcel, order};
+use crate::order::{OrderError, OrderState, Parcel, order};
 use crate::state::App;
 use axum::extract::rejection::JsonRejection;
 use axum::extract::{Path, State};
@@ -97,14 +97,33 @@ async fn find(app: &App, id: &str) -> Result<OrderRow, ApiError> {
 
 async fn show_order(State(app): State<App>, Path(id): Path<String>) -> Result<Json<Value>, ApiError> {
     let row = find(&app, &id).await?;
-    // ANCHOR: progress
-    let progress = match app.engine.find::<order>(&id).await? {
-        Some(run) => Some(public_progress(&run.progress().await?)),
-        None => None, // the run was purged
+    let (message, progress) = match app.engine.find::<order>(&id).await? {
+        Some(run) => (Some(message(&run.state().await?)), Some(public_progress(&run.progress().await?))),
+        None => (None, None), // the run was purged
     };
-    // ANCHOR_END: progress
-    Ok(Json(json!({ "id": id, "items": row.items, "status": row.status, "progress": progress })))
+    Ok(Json(json!({ "id": id, "items": row.items, "status": row.status, "message": message, "progress": progress })))
 }
+
+// ANCHOR: message
+/// Tells the customer where the order is.
+fn message(state: &OrderState) -> &'static str {
+    match state {
+        OrderState::Starting(_) | OrderState::Authorize(_) => "asking your bank",
+        OrderState::WaitForFraudCheck(_) => "checking your payment",
+        OrderState::Capture(_) => "taking your payment",
+        OrderState::Shipment(_) => "payment taken, waiting for the carrier",
+        OrderState::Refund(_) => "refunding a parcel that cannot be shipped",
+        OrderState::SetStatus(_) | OrderState::OtherVersion => "in progress",
+        OrderState::Completed(OrderStatus::Refunded) => "nothing could be shipped, so your payment is refunded",
+        OrderState::Completed(_) => "on its way",
+        OrderState::Unwinding => "releasing your payment",
+        OrderState::Refused(OrderError::PaymentRefused(_) | OrderError::Fraud) => "your payment was declined",
+        OrderState::Refused(OrderError::Failed(_)) => "something went wrong, and you were not charged",
+        OrderState::Cancelled(_) => "cancelled",
+        OrderState::InReview | OrderState::Abandoned { .. } => "our staff are looking into it",
+    }
+}
+// ANCHOR_END: message
 
 /// Selects the fields that a customer may see. The others include error messages.
 fn public_progress(run: &RunProgress) -> Value {

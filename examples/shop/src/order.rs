@@ -24,6 +24,7 @@ fn total(parcels: &[Parcel]) -> i64 {
 #[saga(
     version = 1,
     owner = "payments",
+    state = OrderState,
     labels(order_id: String = id, cents: i64 = total(&parcels)),
     after_undo = |_reason, error| close_order(id, error)
 )]

@@ -84,12 +84,14 @@ async fn each_ending_updates_the_row_and_settles_the_payment() {
 
     shop.place("partly", "visa", &["book", "piano"]).await;
     shop.wait_for("partly", "/progress/waiting_for/0", "payments.fraud_check").await;
+    assert_eq!(shop.order("partly").await["message"], "checking your payment");
     assert_eq!(shop.fraud_check("whsec_c29tZWJvZHkgZWxzZSdzIHNlY3JldCEh", "partly", false).await, 400);
     assert_eq!(status(shop.post("/webhooks/payments").body("{}")).await, 400);
     assert_eq!(shop.fraud_check(WEBHOOK_SECRET, "partly", true).await, 200);
     shop.wait_for("partly", "/progress/state", "completed").await;
     let order = shop.order("partly").await;
     assert_eq!(order["status"], "partly_shipped");
+    assert_eq!(order["message"], "on its way");
     assert_eq!(order["progress"]["children"][1]["state"], "refused");
     assert_eq!(labels(&outside), ["book dispatched", "piano cancelled"]);
     assert_eq!(status(shop.post("/orders/partly/cancel")).await, 409);
@@ -119,6 +121,7 @@ async fn each_ending_updates_the_row_and_settles_the_payment() {
     shop.fraud_check(WEBHOOK_SECRET, "stuck", false).await;
     shop.wait_for("stuck", "/progress/state", "review").await;
     assert_eq!(shop.order("stuck").await["status"], "open");
+    assert_eq!(shop.order("stuck").await["message"], "our staff are looking into it");
     let client = Client::new(Arc::new(PgStore::open(&outside.database.url()).await.unwrap()));
     let review = client.reviews(Page::first(1)).await.unwrap().remove(0);
     assert_eq!(review.reason, Reason::UndoRefused);
