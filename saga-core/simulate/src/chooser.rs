@@ -267,7 +267,9 @@ impl Chooser {
     pub(crate) fn arrivals(&self, message: usize) -> usize {
         let delivers = |visited: &&ChoicePoint| match visited.taken {
             Choice::Post(index) | Choice::Receive(index) => index == message,
-            Choice::Event(event) => matches!(event.kind, Kind::Answer | Kind::AnswerLate) && event.number() == message,
+            Choice::Event(event) => {
+                matches!(event.kind, Kind::Answer | Kind::AnswerLate | Kind::StateSend) && event.number() == message
+            }
             _ => false,
         };
         self.inner().visited.iter().rev().take_while(|visited| !visited.taken.is_restore()).filter(delivers).count()

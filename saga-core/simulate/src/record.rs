@@ -6,6 +6,7 @@
 use super::choice::event::Kind;
 use super::runs::RunSnapshot;
 use saga_model::contract::Limit;
+use saga_model::decide::Binding;
 use saga_model::journal::Phase;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -52,6 +53,7 @@ pub(crate) struct Record {
     pub(crate) saga_pause: Option<SagaPause>,
     pub(crate) rewinds: Vec<RewindPreview>,
     pub(crate) messages: Vec<Sent>,
+    pub(crate) bound_items: Vec<BoundItem>,
     /// Runs whose timer expired before a person answered, each with its journal length at that time.
     pub(crate) late_answers: Vec<(RunId, u64)>,
     /// The waits and reviews that the simulated operator or sender has already responded to or chosen to ignore.
@@ -170,6 +172,16 @@ pub(crate) struct Sent {
     pub(crate) id: String,
     /// Whether a rewind has dropped it, so that it must be resent.
     pub(crate) is_dropped: bool,
+}
+
+/// A signal or a cancel that the handle of a typed state has posted.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct BoundItem {
+    pub(crate) run: RunId,
+    pub(crate) item: u64,
+    pub(crate) binding: Binding,
+    /// Whether its sender was told that it applies. `None` if the sender had to wait for a worker.
+    pub(crate) applies: Option<bool>,
 }
 
 /// A limit, and the value of a call's `limit_key` if its step has one.
@@ -297,6 +309,7 @@ impl Record {
         parts.extend(self.late_answers.iter().map(|(run, _)| hash(("late", position(run)))));
         parts.extend(self.archived.iter().map(|run| hash(("archived", position(&run.id)))));
         parts.extend(self.unreadable.iter().map(|run| hash(("unreadable", position(run)))));
+        parts.extend(self.bound_items.iter().map(|bound| hash(("bound", position(&bound.run), bound.applies))));
         parts.sort_unstable();
         let paused_saga = self.saga_pause.as_ref().map(|pause| &pause.definition.saga);
         hash((parts, paused_saga, self.rollout, self.restarts, self.has_direct_claims))

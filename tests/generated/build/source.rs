@@ -113,6 +113,9 @@ impl Family<'_> {
             (!names.is_empty()).then(|| format!("{property}({})", names.join(", ")))
         };
         let mut properties = Vec::from_iter(first);
+        if attribute == "saga" {
+            properties.push(format!("state = State{}", name.replace('_', "")));
+        }
         properties.extend(select(&function.properties, version).map(str::to_owned));
         properties.extend(list("parts", self.parts_called_by(&code).map(|part| &part.name).collect()));
         let (all, charge) = (self.with_parts(function, version), &self.pool[CHARGE].name);

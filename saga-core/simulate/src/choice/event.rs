@@ -74,6 +74,10 @@ pub(crate) enum Kind {
     Sweep,
     Skip,
     NewServer,
+    StateSend,
+    StateCancel,
+    StaleSend,
+    StaleCancel,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -136,6 +140,10 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::Sweep, "sweep", 0, COUNTED),
     (Kind::Skip, "skip", 1, FREE),
     (Kind::NewServer, "new-server", 0, FREE),
+    (Kind::StateSend, "state-send", 3, COUNTED),
+    (Kind::StateCancel, "state-cancel", 1, COUNTED),
+    (Kind::StaleSend, "stale-send", 3, COUNTED),
+    (Kind::StaleCancel, "stale-cancel", 1, COUNTED),
 ];
 
 /// The entry of one kind in [`KINDS`].

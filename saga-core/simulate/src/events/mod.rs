@@ -17,6 +17,7 @@ pub(super) mod restores;
 mod retries;
 mod reviews;
 mod rewinds;
+mod states;
 pub(super) mod sweeps;
 
 use super::choice::Choice;
@@ -73,6 +74,7 @@ fn at_any_time(context: &Context, runs: &Runs) -> Vec<Event> {
         events.extend(rewinds::options(run));
         events.extend(retries::option(context, run));
         events.extend(retries::review_option(run));
+        events.extend(states::options(context, runs, run));
     }
     events
 }
@@ -193,6 +195,8 @@ async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), Cl
         Kind::Answer | Kind::AnswerLate => messages::answer(context, run, event).await,
         Kind::Resend => messages::resend(context, run).await,
         Kind::UnreadableSignal | Kind::UnreadableFromProgram => messages::send_unreadable(context, run, event).await,
+        Kind::StateSend | Kind::StateCancel => states::use_handle(context, run, event).await,
+        Kind::StaleSend | Kind::StaleCancel => states::post_stale(context, runs, run, event).await,
         Kind::Archive => archive::perform(context, runs).await,
         _ => reports::perform(context, run, event).await,
     }

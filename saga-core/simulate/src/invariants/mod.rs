@@ -50,6 +50,7 @@
 //! | | `versions` | an old worker completes no run that has calls of the new version |
 //! | | `turns` | a turn is stored with its labels |
 //! | | `decisions` | a decision does more than open the same review again |
+//! | | `states` | the typed state agrees with the journal, the diagram and the lists |
 //! | one person rewinds or abandons | `approvals` | no affected effect needs two people |
 //! | the workers are idle | `reviews` | each discrepancy and awaited answer has a review, and none is spurious |
 //! | | `timers` | a late answer has not won against its timer |
@@ -59,6 +60,7 @@
 //! | the end | `liveness` | each open run can make progress |
 //! | | `rewinds` | no undone branch has left a detached run |
 //! | | `versions` | a continued run has the deadline of its new version |
+//! | | `states` | a handle has acted only on its own state, and has reported that truthfully |
 //! | | `accepted` | each accepted action was processed |
 
 mod accepted;
@@ -83,6 +85,7 @@ pub(super) mod quarantines;
 pub(super) mod restores;
 mod reviews;
 mod rewinds;
+mod states;
 mod takeovers;
 mod timers;
 mod turns;
@@ -127,7 +130,7 @@ pub(super) async fn after_commit(context: &Context, commit: &Commit) -> Option<S
     violation
 }
 
-/// The invariants of a commit, except the last one, which reads the store.
+/// The invariants of a commit, except the last two, which read the store.
 const COMMIT_INVARIANTS: &[fn(&AfterCommit<'_>) -> Option<String>] = &[
     pivots::check_sent_steps,
     pauses::check_paused_run,
@@ -149,7 +152,8 @@ async fn check_commit(context: &Context, runs: &Runs, commit: &Commit) -> Option
     let run = runs.by_id(commit.run)?;
     let at = AfterCommit { context, runs, run, commit };
     let violation = COMMIT_INVARIANTS.iter().find_map(|check| check(&at));
-    violation.or(decisions::check_changes_something(context, run, commit).await)
+    let violation = violation.or(decisions::check_changes_something(context, run, commit).await);
+    violation.or(states::check_position(context, run).await)
 }
 
 /// Checks a state in which the workers are idle and have consumed all input, and updates the record.
@@ -187,6 +191,9 @@ pub(super) async fn at_end(context: &Context, runs: &Runs) -> Option<String> {
         return Some(violation);
     }
     if let Some(violation) = accepted::check_unreadable_signals(context, runs) {
+        return Some(violation);
+    }
+    if let Some(violation) = states::check_bound_items(context, runs).await {
         return Some(violation);
     }
     accepted::check_actions(context, runs).await

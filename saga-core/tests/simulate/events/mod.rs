@@ -17,6 +17,7 @@ mod rewinds;
 mod shared_inputs;
 mod shortcuts;
 mod signals;
+mod states;
 mod sweeps;
 mod takeovers;
 

@@ -1,0 +1,112 @@
+//! Signals and cancels from the handles of a typed state. They occur only in a saga that declares `state`.
+//!
+//! A sender can stall for any time between its last look at the run and its post. The *stale* events are such posts.
+
+use crate::choice::event::{Event, Kind};
+use crate::context::Context;
+use crate::record::BoundItem;
+use crate::runs::{RunSnapshot, Runs, signal_waits};
+use saga_engine::ClientError;
+use saga_engine::storage::bindings;
+use saga_model::decide::Binding;
+use saga_model::definition::States;
+use saga_model::journal::{CallState, WaitKind, WaitName};
+use saga_model::position::Position;
+use saga_model::run::{CallNumber, RunId};
+
+const SENDER: &str = "a state's handle";
+
+fn states_of(context: &Context, run: &RunSnapshot) -> Option<&'static States> {
+    context.declarations(run)?.states
+}
+
+pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<Event> {
+    let Some(states) = states_of(context, run) else { return Vec::new() };
+    let can_cancel = match Position::of(run, states) {
+        _ if run.row.quarantined.is_some() => return Vec::new(),
+        Position::Starting => true,
+        Position::Call(variant) => states.is_before_pivot(variant),
+        _ => return Vec::new(),
+    };
+    let mut events = Vec::new();
+    for (call, name) in signal_waits(run) {
+        // Only the body can tell whether a message has the value that a wait matches.
+        let messages = context.messages_for(|signal| name == signal);
+        events.extend(messages.into_iter().map(|message| run.event(Kind::StateSend).at(call).with(message)));
+    }
+    if let Some((_, call, name)) = last_ended_wait(runs, run) {
+        let message = context.messages.iter().position(|message| WaitName(name).is_for(message.name));
+        events.extend(message.map(|message| run.event(Kind::StaleSend).at(call).with(message)));
+    }
+    if can_cancel {
+        events.push(run.event(Kind::StateCancel));
+    }
+    if !stale_cancel(run).holds(run) {
+        events.push(run.event(Kind::StaleCancel));
+    }
+    events
+}
+
+/// Returns the latest wait for a signal that has ended in this turn, or else in the previous one.
+fn last_ended_wait<'a>(runs: &'a Runs, run: &RunSnapshot) -> Option<(RunId, CallNumber, &'a str)> {
+    for turn in runs.turns_back_from(run.id).take(2) {
+        for (number, call) in turn.calls.iter().enumerate().rev() {
+            if let CallState::Wait(wait) = call
+                && let WaitKind::Signal { name, .. } = &wait.kind
+                && wait.ended.is_some()
+            {
+                return Some((turn.id, CallNumber(number.try_into().ok()?), name));
+            }
+        }
+    }
+    None
+}
+
+/// Returns the binding of a cancel whose sender saw the start of the previous turn, or else of this one.
+fn stale_cancel(run: &RunSnapshot) -> Binding {
+    Binding::Progress { run: run.previous_turn.unwrap_or(run.id), calls: 0 }
+}
+
+/// Reads the state of the run, and sends a signal or a cancel as its handle does.
+pub(super) async fn use_handle(context: &Context, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
+    let Some(states) = states_of(context, run) else { return Ok(()) };
+    let handle = context.operators.client.untyped_run(states.definition, run.id).await?;
+    let snapshot = handle.snapshot(states).await?;
+    let posted = if event.kind == Kind::StateSend {
+        let message = &context.messages[event.number()];
+        snapshot.post_untyped(message.name, message.payload.clone()).await
+    } else {
+        snapshot.post_cancel(SENDER, "simulated").await
+    };
+    let posted = match posted {
+        Err(ClientError::MovedOn { .. }) => return Ok(()),
+        posted => posted?,
+    };
+    let applies = posted.applies().await?;
+    context.record().bound_items.push(BoundItem { run: run.id, item: posted.number, binding: posted.binding, applies });
+    Ok(())
+}
+
+/// Posts a signal or a cancel for a state that the run has left.
+pub(super) async fn post_stale(
+    context: &Context,
+    runs: &Runs,
+    run: &RunSnapshot,
+    event: Event,
+) -> Result<(), ClientError> {
+    let (post, binding) = if event.kind == Kind::StaleSend {
+        let Some((turn, call, _)) = last_ended_wait(runs, run) else { return Ok(()) };
+        let binding = Binding::Wait { run: turn, call };
+        let message = &context.messages[event.number()];
+        (bindings::signal_post(run.id, message.name, message.payload.clone(), binding, &context.encoding)?, binding)
+    } else {
+        let binding = stale_cancel(run);
+        (bindings::cancel_post(run.id, SENDER, "simulated", binding)?, binding)
+    };
+    match context.operators.client.post(post).await {
+        Ok(item) => context.record().bound_items.push(BoundItem { run: run.id, item, binding, applies: Some(false) }),
+        Err(ClientError::Refused(_)) => {}
+        Err(error) => return Err(error),
+    }
+    Ok(())
+}
