@@ -1,0 +1,23 @@
+use saga_tests::prelude::*;
+use typed_sagas::Handle;
+
+#[saga(version = 1, owner = "me", state = OrderState)]
+pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
+    reserve(cx, 1).await?;
+    let _ = signal::<Decision>(cx).forever().await;
+    publish(cx, 1).await?;
+    sleep(cx, days(1)).await;
+    Ok(())
+}
+
+#[derive(Serialize, Deserialize, Signal)]
+#[signal(answer = bool)]
+pub struct IsFree;
+
+pub async fn ask(run: Handle<order>) {
+    if let Ok(OrderState::WaitForDecision(run)) = run.state().await {
+        let _ = run.ask(IsFree).await;
+    }
+}
+
+fn main() {}
