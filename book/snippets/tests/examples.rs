@@ -76,6 +76,8 @@ pub mod tenants;
 pub mod transactional;
 #[path = "../examples/tuning.rs"]
 pub mod tuning;
+#[path = "../examples/typed_states.rs"]
+pub mod typed_states;
 #[path = "../examples/undo_on_error.rs"]
 pub mod undo_on_error;
 #[path = "../examples/versions.rs"]
