@@ -87,7 +87,7 @@ impl ::saga_core::Step for pay {
                 pay,
                 ::saga_core::__private::text("card"),
                 ::saga_core::__private::items::<Line>("lines"),
-                ::saga_core::__private::consumed("slot"),
+                ::saga_core::__private::consumed::<reserve>("slot"),
                 ::saga_core::__private::owned::<u64>("total"),
             )
             .undo_made4(
@@ -100,7 +100,7 @@ impl ::saga_core::Step for pay {
                 >(refund),
                 ::saga_core::__private::text("card"),
                 ::saga_core::__private::items::<Line>("lines"),
-                ::saga_core::__private::consumed("slot"),
+                ::saga_core::__private::consumed::<reserve>("slot"),
                 ::saga_core::__private::owned::<u64>("total"),
             )
             .check4(
@@ -111,7 +111,7 @@ impl ::saga_core::Step for pay {
                 >(find_payment),
                 ::saga_core::__private::text("card"),
                 ::saga_core::__private::items::<Line>("lines"),
-                ::saga_core::__private::consumed("slot"),
+                ::saga_core::__private::consumed::<reserve>("slot"),
                 ::saga_core::__private::owned::<u64>("total"),
             )
     }
@@ -162,7 +162,7 @@ pub(crate) fn pay<'saga>(
         cx,
         ::saga_core::__private::text("card"),
         ::saga_core::__private::items::<Line>("lines"),
-        ::saga_core::__private::consumed("slot"),
+        ::saga_core::__private::consumed::<reserve>("slot"),
         ::saga_core::__private::owned::<u64>("total"),
         card,
         lines,

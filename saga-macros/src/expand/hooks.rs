@@ -3,7 +3,7 @@
 
 use super::text::option;
 use super::{input_uses, inputs};
-use crate::model::{Parameter, Passed, SagaModel, StepModel, krate_span};
+use crate::model::{Parameter, SagaModel, StepModel, krate_span};
 use crate::parse::Key;
 use crate::table::REVEALABLE;
 use proc_macro2::TokenStream;
@@ -251,10 +251,7 @@ fn read_inputs<'a>(krate: &Path, parameters: impl IntoIterator<Item = &'a Parame
     let read = parameters.into_iter().map(|input| {
         let name = &input.name;
         let form = inputs::form(krate, input);
-        let ty = &input.ty;
-        // `inputs::form` does not name the step of an evidence input, so the variable needs a type annotation.
-        let annotation = if matches!(input.passed, Passed::Evidence(_)) { quote!(: #ty) } else { TokenStream::new() };
-        quote!(#[allow(unused_variables)] let #name #annotation = #krate::__private::Input::read(#form, __inputs)?;)
+        quote!(#[allow(unused_variables)] let #name = #krate::__private::Input::read(#form, __inputs)?;)
     });
     read.collect()
 }

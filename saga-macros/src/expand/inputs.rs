@@ -1,6 +1,6 @@
 //! Generates the code that serializes, deserializes and forwards the inputs of steps and sagas.
 
-use crate::model::{Borrowed, Evidence, Parameter, Passed, krate_span};
+use crate::model::{Borrowed, Evidence, Parameter, Passed, arguments, krate_span};
 use crate::parse::Settings;
 use proc_macro2::{Span, TokenStream};
 use quote::{quote, quote_spanned};
@@ -38,13 +38,20 @@ pub(super) fn form(krate: &Path, input: &Parameter) -> TokenStream {
         let form = Ident::new(form, span);
         quote_spanned!(span=> #krate::__private::#form::<#ty>(#name))
     };
+    // The step is named, because an undo or a check that leaves out its inputs gives the compiler nothing to infer it
+    // from.
+    let evidence = |form: &str| {
+        let done = if let Type::Reference(borrowed) = &input.ty { &*borrowed.elem } else { &input.ty };
+        let step = arguments(done, "Done").and_then(|mut steps| steps.pop());
+        of(form, &step.unwrap_or_else(|| syn::parse_quote!(_)))
+    };
     match &input.passed {
         Passed::Owned(ty) => of("owned", ty),
         Passed::Borrowed(Borrowed::Whole(ty)) => of("lent", ty),
         Passed::Borrowed(Borrowed::Items(item)) => of("items", item),
         Passed::Borrowed(Borrowed::Text) => quote!(#krate::__private::text(#name)),
-        Passed::Evidence(Evidence::Needed) => quote!(#krate::__private::needed(#name)),
-        Passed::Evidence(Evidence::Consumed) => quote!(#krate::__private::consumed(#name)),
+        Passed::Evidence(Evidence::Needed) => evidence("needed"),
+        Passed::Evidence(Evidence::Consumed) => evidence("consumed"),
     }
 }
 

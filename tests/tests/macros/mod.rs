@@ -6,6 +6,7 @@ pub mod derive_failure;
 pub mod former_names;
 pub mod generic_parts;
 mod goldens;
+pub mod omitted_evidence;
 pub mod other_attributes;
 pub mod rustdoc;
 pub mod short_undos;
