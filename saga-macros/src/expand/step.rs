@@ -120,7 +120,9 @@ fn run(step: &StepModel, forms: &TokenStream) -> TokenStream {
     match &step.transaction {
         Some(transaction) => {
             let method = inputs::numbered("work", &step.inputs, span);
-            let work = transactional_closure(step, transaction, &quote!(#name), None);
+            let ([cx, tx], inputs) = (["cx", "tx"].map(inputs::local), variables(step, None));
+            let call = spanned_call(&quote!(#name), &quote!(#cx, &mut #tx #inputs), span);
+            let work = transactional_closure(step, transaction, &inputs, None, &call);
             quote!(.#method(#work, #forms))
         }
         None => {
@@ -134,7 +136,6 @@ fn run(step: &StepModel, forms: &TokenStream) -> TokenStream {
 fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     let path = step.settings.inside("compensable")?.path("undo")?;
     let needs_output = needs_output(&step.settings) && (step.transaction.is_some() || !takes_made(path));
-    let made = if needs_output { "undo_made" } else { "undo" };
     let method = |name: &str| inputs::numbered(name, &step.inputs, path.span());
     // The type arguments of `complete_undo` have one `_` for the context, the transaction if any, and each input.
     let head = if step.transaction.is_some() { "(_, _)" } else { "(_,)" };
@@ -146,12 +147,17 @@ fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     );
     Some(match &step.transaction {
         Some(transaction) => {
-            let method = method(&format!("{made}_work"));
-            let work = transactional_closure(step, transaction, &undo, Some(inputs::local("made")));
+            let method = method("undo_work");
+            let krate = &step.krate;
+            let ([cx, tx, made], inputs) = (["cx", "tx", "made"].map(inputs::local), variables(step, None));
+            let arguments = quote!(#krate::__private::UndoContext::of(#cx), &mut #tx #inputs, #made);
+            let call = spanned_call(&undo, &arguments, path.span());
+            let parameters = variables(step, Some(made));
+            let work = transactional_closure(step, transaction, &parameters, Some(committed_output(step, path)), &call);
             quote!(.#method(#work, #forms))
         }
         None => {
-            let method = method(made);
+            let method = method(if needs_output { "undo_made" } else { "undo" });
             let output = step.result.as_ref().map(|(output, _)| output);
             let borrowed_output = if needs_output { output } else { None };
             let function = function(step, undo, Some(borrowed_output));
@@ -212,35 +218,44 @@ fn has_deref_target(ty: &Type) -> bool {
     type_ident(ty).is_some_and(|name| is_one_of(name, &OWNERS))
 }
 
-/// Generates a closure that calls `function` in a transaction, and returns the transaction with the result.
-///
-/// An unsupported transaction type is reported at the user's type.
+/// Generates the statement that converts the output to the type that the transactional undo at `path` takes.
+fn committed_output(step: &StepModel, path: &Path) -> TokenStream {
+    let krate = krate_span(&step.krate, path.span());
+    let made = inputs::local("made");
+    let output = if needs_output(&step.settings) {
+        // A plain reference keeps all of the compiler's coercions.
+        quote!(#made)
+    } else {
+        spanned_call(
+            &quote_spanned!(path.span()=> #krate::__private::generated::CommittedOutput::of),
+            &quote!(#made),
+            path.span(),
+        )
+    };
+    quote! {
+        let ::core::option::Option::Some(#made) = #output else {
+            return ::core::result::Result::Err(#krate::__private::generated::NoTransaction::NoOutput);
+        };
+    }
+}
+
+/// Generates a closure that runs `preparation`, awaits `call` in a transaction, and returns the transaction with the
+/// result. `parameters` are the closure's `variables`.
 fn transactional_closure(
     step: &StepModel,
     transaction: &Type,
-    function: &TokenStream,
-    made: Option<Ident>,
+    parameters: &TokenStream,
+    preparation: Option<TokenStream>,
+    call: &TokenStream,
 ) -> TokenStream {
     let span = transaction.span();
     let krate = krate_span(&step.krate, span);
     let [cx, tx] = ["cx", "tx"].map(inputs::local);
     let given = Ident::new(&cx.to_string(), cx.span().located_at(span));
     let begun = quote_spanned!(span=> #krate::__private::begin::<_, #transaction>(#given).await);
-    let others = variables(step, made.clone());
-    // Use the span of the user's path, so that a wrong signature is reported there.
-    let at = function.clone().into_iter().next().map_or_else(Span::call_site, |tree| tree.span());
-    let needs_output = needs_output(&step.settings);
-    let arguments = match made {
-        None => quote!(#cx, &mut #tx #others),
-        Some(made) => {
-            let inputs = variables(step, None);
-            let made = if needs_output { quote!(#made) } else { quote!(#krate::__private::UndoOutput::of(#made)) };
-            quote!(#krate::__private::UndoContext::of(#cx), &mut #tx #inputs, #made)
-        }
-    };
-    let call = spanned_call(function, &arguments, at);
     quote! {
-        |#cx #others| async move {
+        |#cx #parameters| async move {
+            #preparation
             let mut #tx = match #begun {
                 ::core::result::Result::Ok(begun) => begun,
                 ::core::result::Result::Err(none) => return ::core::result::Result::Err(none),

@@ -10,4 +10,5 @@ pub mod omitted_evidence;
 pub mod other_attributes;
 pub mod rustdoc;
 pub mod short_undos;
+pub mod transactional_undos;
 pub mod wrappers;

@@ -23,6 +23,7 @@ pub use super::probes::{IsACell, IsChanged, IsNotACell, never, output_of, probe,
 pub use super::returned_error::{Downcast, Foreign, StoredError, Wrapped};
 pub use super::saga_type::Versions;
 pub use super::signature::{complete_check, complete_undo};
+pub use super::transaction::{CommittedOutput, NoTransaction};
 pub use super::wrapper::{Callee, IsAFunction, IsAStep, StandsFor, inherited_extras};
 
 /// Generates a function that calls a step or starts a saga. Its arguments are the `Input` descriptors, then the values.

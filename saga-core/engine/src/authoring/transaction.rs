@@ -5,13 +5,16 @@
 use super::arity::{by_number_of_inputs, offer};
 use super::returned_error::{IntoFailure, ReturnedError};
 use super::step::{AttemptEnd, AttemptResult, Commit, Operation, OperationFuture, failed, step_failed};
-use super::{Attempt, DecodeError, Input, Step, StepCx, StoreFailure};
+use super::step_table::missing;
+use super::{Attempt, DecodeError, Input, Step, StepCx, StepOutput, StoreFailure, UndoOutput};
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
 use saga_model::exchange::Code;
+use saga_model::journal::Phase;
 use saga_model::payload::Payload;
 use saga_store::outbox::MessageIds;
 use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Written};
+use std::borrow::Borrow;
 use std::ops::{Deref, DerefMut};
 use std::pin::Pin;
 
@@ -48,6 +51,44 @@ pub enum NoTransaction {
     Store(StoreError),
     /// The environment holds a different store than the engine.
     OtherStore,
+    /// The undo takes the step's output by reference, and a unit test has passed none.
+    NoOutput,
+}
+
+/// A parameter type through which the undo of a transactional step can receive its output. Used by generated code.
+///
+/// Such an undo runs only after its step has committed, so it may take a reference even without `needs = output`. The
+/// contract stays as declared, because it is part of the fingerprint.
+#[diagnostic::on_unimplemented(
+    message = "an undo cannot receive its step's output as `{Self}`",
+    label = "this undo's parameter does not match the step's output",
+    note = "write `output: &{T}`"
+)]
+pub trait CommittedOutput<'a, T>: Sized {
+    /// Converts the output. Returns `None` if it is unknown and this type cannot say so.
+    fn of(output: Option<&'a T>) -> Option<Self>;
+}
+
+/// `Borrow` lets the undo take a `String` as `&str`, and a `Vec<T>` as `&[T]`.
+#[diagnostic::do_not_recommend]
+impl<'a, T: Borrow<U>, U: ?Sized> CommittedOutput<'a, T> for &'a U {
+    fn of(output: Option<&'a T>) -> Option<Self> {
+        output.map(T::borrow)
+    }
+}
+
+#[diagnostic::do_not_recommend]
+impl<'a, T> CommittedOutput<'a, T> for Option<&'a T> {
+    fn of(output: Option<&'a T>) -> Option<Self> {
+        Some(output)
+    }
+}
+
+#[diagnostic::do_not_recommend]
+impl<'a, T> CommittedOutput<'a, T> for StepOutput<'a, T> {
+    fn of(output: Option<&'a T>) -> Option<Self> {
+        Some(UndoOutput::of(output))
+    }
 }
 
 /// Begins the transaction of an attempt. Used by generated code.
@@ -150,7 +191,11 @@ fn with_commit<T: Send + 'static>(Open { transaction, finish, .. }: Open<T>, out
 }
 
 fn no_transaction(cause: NoTransaction) -> AttemptEnd {
-    let NoTransaction::Store(error) = cause else { return Err(DecodeError::OtherStore) };
+    let error = match cause {
+        NoTransaction::Store(error) => error,
+        NoTransaction::OtherStore => return Err(DecodeError::OtherStore),
+        NoTransaction::NoOutput => return Ok(missing(Phase::Undo).into()),
+    };
     let report = Code::NoTransaction.report(Class::Transient, error.to_string());
     // Other errors are not outages, so waiting for the store would not help.
     let is_outage = matches!(error, StoreError::Unavailable(_) | StoreError::Replaced(_));
@@ -172,19 +217,11 @@ impl<'a, S: Step> Attempt<'a, S> {
         answers<T: Transaction, Error: IntoFailure<S::Error, ErrorForm>, ErrorForm: Sized> Worked<T, Result<S::Output, Error>>,
         adapt_transactional_step::<S, _, _, _>
     }
-    // An undo that takes the step's output as an `Option`, and so can run if the output is unknown.
+    // The undo. Generated code converts the output to the type that the undo takes.
     by_number_of_inputs! {
         offer! undo_work0 undo_work1 undo_work2 undo_work3 undo_work4 undo_work5 undo_work6 undo_work7 undo_work8 undo_work9 undo_work10
         undo_work11 undo_work12
         for Operation::Undo(cx, made) => cx made: Option<&'a S::Output>,
-        answers<T: Transaction, Error: ReturnedError<ErrorForm>, ErrorForm: Sized> Worked<T, Result<(), Error>>,
-        adapt_transactional_undo::<S, _, _, _>
-    }
-    // An undo that needs the step's output.
-    by_number_of_inputs! {
-        offer! undo_made_work0 undo_made_work1 undo_made_work2 undo_made_work3 undo_made_work4 undo_made_work5 undo_made_work6 undo_made_work7
-        undo_made_work8 undo_made_work9 undo_made_work10 undo_made_work11 undo_made_work12
-        for Operation::Undo(cx, Some(made)) => cx made: &'a S::Output,
         answers<T: Transaction, Error: ReturnedError<ErrorForm>, ErrorForm: Sized> Worked<T, Result<(), Error>>,
         adapt_transactional_undo::<S, _, _, _>
     }

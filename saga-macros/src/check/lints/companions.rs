@@ -185,10 +185,10 @@ impl Companion {
         }
     }
 
-    /// Finds a step's input that an undo names where it receives the output. With `needs = output`, both can have
-    /// the same type.
+    /// Finds a step's input that an undo names where it receives the output. If it receives a plain reference, both
+    /// can have the same type.
     fn input_in_place_of_output<'a>(&self, step: &'a StepModel) -> Option<&'a Ident> {
-        if !step.uses_own_connection() {
+        if step.transaction.is_none() {
             step.settings.get_inside("compensable", "needs")?;
         }
         let mut parameters = typed_inputs(&self.function.sig).skip(1 + usize::from(step.transaction.is_some()));
