@@ -95,6 +95,7 @@ impl ::saga_core::Step for pay {
                     (_,),
                     (_, _, _, _),
                     &Self::Output,
+                    false,
                     _,
                     _,
                 >(refund),

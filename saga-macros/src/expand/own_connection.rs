@@ -4,7 +4,7 @@
 //! describes how each input is passed (see `inputs::form`).
 
 use super::inputs;
-use super::step_calls::{completed, spanned_call, variables};
+use super::step_calls::{completed_undo, spanned_call, variables};
 use crate::model::{StepModel, krate_span};
 use proc_macro2::{Ident, TokenStream};
 use quote::{quote, quote_spanned};
@@ -50,10 +50,9 @@ fn undo(step: &StepModel, lock: &TokenStream, forms: &TokenStream) -> Option<Tok
     let krate = krate_span(&step.krate, path.span());
     let ([cx, tx, made], others) = (["cx", "tx", "made"].map(inputs::local), variables(step, None));
     let method = inputs::numbered("own_undo", &step.inputs, path.span());
-    let complete = format!("complete_undo::<(_, _), ({}), &Self::Output, _, _>", "_,".repeat(step.inputs.len()));
     let output = quote_spanned!(path.span()=> #made.get());
     let arguments = quote!(#krate::__private::UndoContext::of(#cx), &mut #tx #others, #output);
-    let call = spanned_call(&completed(step, path, &complete), &arguments, path.span());
+    let call = spanned_call(&completed_undo(step, path, true), &arguments, path.span());
     Some(quote! {
         .#method(|#cx #others, #made| async move {
             let (mut #tx, #made) = match #lock.for_undo(#made).await {

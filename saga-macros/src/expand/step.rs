@@ -3,7 +3,7 @@
 //! In this file, `made` is the step's output as an undo receives it, and `forms` describes how each input is passed
 //! (see `inputs::form`).
 
-use super::step_calls::{completed, spanned_call, variables};
+use super::step_calls::{completed, completed_undo, spanned_call, variables};
 use super::text::option;
 use super::{hooks, inputs, own_connection, step_function, text, wrapper};
 use crate::check::is;
@@ -135,16 +135,9 @@ fn run(step: &StepModel, forms: &TokenStream) -> TokenStream {
 /// Generates the call that passes the undo. It has the span of the user's path, so a wrong signature is reported there.
 fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     let path = step.settings.inside("compensable")?.path("undo")?;
-    let needs_output = needs_output(&step.settings) && (step.transaction.is_some() || !takes_made(path));
+    let needs_output = step.needs_output() && (step.transaction.is_some() || !takes_made(path));
     let method = |name: &str| inputs::numbered(name, &step.inputs, path.span());
-    // The type arguments of `complete_undo` have one `_` for the context, the transaction if any, and each input.
-    let head = if step.transaction.is_some() { "(_, _)" } else { "(_,)" };
-    let unused = if needs_output { "&Self::Output" } else { "::core::option::Option<&Self::Output>" };
-    let undo = completed(
-        step,
-        path,
-        &format!("complete_undo::<{head}, ({}), {unused}, _, _>", "_,".repeat(step.inputs.len())),
-    );
+    let undo = completed_undo(step, path, needs_output);
     Some(match &step.transaction {
         Some(transaction) => {
             let method = method("undo_work");
@@ -164,10 +157,6 @@ fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
             quote!(.#method(#function, #forms))
         }
     })
-}
-
-fn needs_output(settings: &Settings) -> bool {
-    settings.get_inside("compensable", "needs").is_some()
 }
 
 /// Returns whether an undo in the same file takes `StepOutput<'_, T>` or an `Option`. Such an undo is passed that type
@@ -222,7 +211,7 @@ fn has_deref_target(ty: &Type) -> bool {
 fn committed_output(step: &StepModel, path: &Path) -> TokenStream {
     let krate = krate_span(&step.krate, path.span());
     let made = inputs::local("made");
-    let output = if needs_output(&step.settings) {
+    let output = if step.needs_output() {
         // A plain reference keeps all of the compiler's coercions.
         quote!(#made)
     } else {

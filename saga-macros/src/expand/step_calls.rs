@@ -14,6 +14,16 @@ pub(super) fn completed(step: &StepModel, path: &Path, complete: &str) -> TokenS
     quote_spanned!(path.span()=> #krate::__private::generated::#complete(#path))
 }
 
+/// Like `completed`, for an undo. `gets_reference` tells whether the output is passed as `&T`.
+pub(super) fn completed_undo(step: &StepModel, path: &Path, gets_reference: bool) -> TokenStream {
+    // The type arguments have one `_` for the context, the transaction if any, and each input.
+    let head = if step.transaction.is_some() { "(_, _)" } else { "(_,)" };
+    let inputs = "_,".repeat(step.inputs.len());
+    let unused = if gets_reference { "&Self::Output" } else { "::core::option::Option<&Self::Output>" };
+    let may_omit_output = step.undo_may_omit_output();
+    completed(step, path, &format!("complete_undo::<{head}, ({inputs}), {unused}, {may_omit_output}, _, _>"))
+}
+
 /// Generates the closure parameters after the context, each preceded by a comma: the inputs, then the output.
 pub(super) fn variables(step: &StepModel, made: Option<Ident>) -> TokenStream {
     let inputs = (0..step.inputs.len()).map(|index| inputs::local(&format!("input{index}")));

@@ -97,6 +97,17 @@ impl StepModel {
         self.settings.get_inside("transactional", "own_connection").is_some()
     }
 
+    /// Returns whether the step is declared `compensable(needs = output)`.
+    pub(crate) fn needs_output(&self) -> bool {
+        self.settings.get_inside("compensable", "needs").is_some()
+    }
+
+    /// Returns whether the undo may take all inputs without the output.
+    pub(crate) fn undo_may_omit_output(&self) -> bool {
+        let returns_unit = matches!(&self.result, Some((Type::Tuple(output), _)) if output.elems.is_empty());
+        returns_unit && !self.needs_output()
+    }
+
     /// Returns the steps in `requires(..)`, except the step itself, which the checks reject.
     pub(crate) fn requires(&self) -> Vec<&[Path]> {
         let requirements = self.settings.requirements("requires").into_iter().flatten().map(Vec::as_slice);

@@ -7,6 +7,7 @@ pub mod former_names;
 pub mod generic_parts;
 mod goldens;
 pub mod omitted_evidence;
+pub mod omitted_output;
 pub mod other_attributes;
 pub mod rustdoc;
 pub mod short_undos;

@@ -6,6 +6,11 @@
 //! `Head` is a tuple of the context and any transaction, and `Inputs` a tuple of the step's inputs.
 //!
 //! `Form` is an inferred marker for the parameters that the function takes. It keeps the impls from overlapping.
+//!
+//! `MAY_OMIT_OUTPUT` is true only for a step that returns `()`. Any other output can have the type of an input, so
+//! `(cx, a, b)` could be either all inputs, or some inputs and the output.
+
+use super::context::StepOutput;
 
 /// The form of a function that takes only the context and any transaction.
 #[derive(Debug)]
@@ -14,6 +19,10 @@ pub enum OnlyContext {}
 /// The form of an undo that also takes the output.
 #[derive(Debug)]
 pub enum OnlyOutput {}
+
+/// The form of an undo that takes the inputs, but not the output.
+#[derive(Debug)]
+pub enum OnlyInputs {}
 
 /// The form of a function that leaves out nothing.
 #[derive(Debug)]
@@ -25,7 +34,7 @@ pub enum Complete {}
     label = "expected `(cx)`, `(cx, output)`, or `(cx, all inputs of the step, output)`",
     note = "the undo of a `transactional` step also takes the transaction, after `cx`"
 )]
-pub trait Undo<Head, Inputs, Unused, Form> {
+pub trait Undo<Head, Inputs, Unused, const MAY_OMIT_OUTPUT: bool, Form> {
     /// A function that takes all parameters.
     type Completed;
     /// Adds the missing parameters.
@@ -45,7 +54,10 @@ pub trait Check<Inputs, Form> {
 }
 
 /// Returns an undo as a function that takes all parameters.
-pub fn complete_undo<Head, Inputs, Unused, Form, F: Undo<Head, Inputs, Unused, Form>>(undo: F) -> F::Completed {
+pub fn complete_undo<Head, Inputs, Unused, const MAY_OMIT_OUTPUT: bool, Form, F>(undo: F) -> F::Completed
+where
+    F: Undo<Head, Inputs, Unused, MAY_OMIT_OUTPUT, Form>,
+{
     undo.completed()
 }
 
@@ -54,12 +66,40 @@ pub fn complete_check<Inputs, Form, F: Check<Inputs, Form>>(check: F) -> F::Comp
     check.completed()
 }
 
+/// The only parameter of an undo whose step has one input and returns `()`. Its type tells which of the two it is.
+pub trait InputOrOutput<Input, Unused, Form> {
+    /// The type as which the output is passed.
+    type Output;
+    /// Returns the value that the undo takes.
+    fn select(input: Input, output: Self::Output) -> Self;
+}
+
+impl<Input, Unused> InputOrOutput<Input, Unused, OnlyInputs> for Input {
+    type Output = Unused;
+    fn select(input: Input, _: Unused) -> Input {
+        input
+    }
+}
+
+macro_rules! unit_outputs {
+    ($($Output:ty),*) => {$(
+        impl<Input, Unused> InputOrOutput<Input, Unused, OnlyOutput> for $Output {
+            type Output = Self;
+            fn select(_: Input, output: Self) -> Self {
+                output
+            }
+        }
+    )*};
+}
+
+unit_outputs!(&(), Option<&()>, StepOutput<'_, ()>);
+
 // The boxes below allocate nothing, because a function item has no size.
 
 macro_rules! undos {
     (($($head:ident: $Head:ident),*) $($Input:ident)*) => {
         #[diagnostic::do_not_recommend]
-        impl<F, R, U, O, $($Head,)* $($Input),*> Undo<($($Head,)*), ($($Input,)*), U, (Complete, O)> for F
+        impl<F, R, U, O, const M: bool, $($Head,)* $($Input),*> Undo<($($Head,)*), ($($Input,)*), U, M, (Complete, O)> for F
         where
             F: FnOnce($($Head,)* $($Input,)* O) -> R,
         {
@@ -75,7 +115,7 @@ macro_rules! undos {
 macro_rules! undos_with_only_context {
     ([$($generics:tt)*] ($($head:ident: $Head:ty),*) $($Input:ident)*) => {
         #[diagnostic::do_not_recommend]
-        impl<$($generics)*, F, R, U, $($Input),*> Undo<($($Head,)*), ($($Input,)*), U, OnlyContext> for F
+        impl<$($generics)*, F, R, U, const M: bool, $($Input),*> Undo<($($Head,)*), ($($Input,)*), U, M, OnlyContext> for F
         where
             F: FnOnce($($Head),*) -> R + Send + 'static,
         {
@@ -91,18 +131,52 @@ macro_rules! undos_with_only_context {
     };
 }
 
-macro_rules! undos_with_inputs {
-    (($($head:ident: $Head:ident),*) $($Input:ident)*) => {
-        undos!(($($head: $Head),*) $($Input)*);
-
+macro_rules! undos_with_only_output {
+    ([$($generics:tt)*] $may_omit_output:tt ($($head:ident: $Head:ident),*) $($Input:ident)*) => {
         #[diagnostic::do_not_recommend]
-        impl<F, R, U, O, $($Head,)* $($Input),*> Undo<($($Head,)*), ($($Input,)*), U, (OnlyOutput, O)> for F
+        impl<F, R, U, O, $($Head,)* $($Input,)* $($generics)*>
+            Undo<($($Head,)*), ($($Input,)*), U, $may_omit_output, (OnlyOutput, O)> for F
         where
             F: FnOnce($($Head,)* O) -> R + Send + 'static,
         {
             type Completed = Box<dyn FnOnce($($Head,)* $($Input,)* O) -> R + Send>;
             fn completed(self) -> Self::Completed {
                 Box::new(|$($head,)* $(_: $Input,)* output| self($($head,)* output))
+            }
+        }
+    };
+}
+
+macro_rules! undos_with_inputs {
+    // With one input, the number of parameters does not tell `OnlyInputs` from `OnlyOutput`.
+    (($($head:ident: $Head:ident),*) $input:ident: $Input:ident) => {
+        undos!(($($head: $Head),*) $Input);
+        undos_with_only_output!([] false ($($head: $Head),*) $Input);
+
+        #[diagnostic::do_not_recommend]
+        impl<F, R, U, P, Form, $($Head,)* $Input> Undo<($($Head,)*), ($Input,), U, true, (Form, P, $Input)> for F
+        where
+            F: FnOnce($($Head,)* P) -> R + Send + 'static,
+            P: InputOrOutput<$Input, U, Form>,
+        {
+            type Completed = Box<dyn FnOnce($($Head,)* $Input, P::Output) -> R + Send>;
+            fn completed(self) -> Self::Completed {
+                Box::new(|$($head,)* $input, output| self($($head,)* P::select($input, output)))
+            }
+        }
+    };
+    (($($head:ident: $Head:ident),*) $($input:ident: $Input:ident)*) => {
+        undos!(($($head: $Head),*) $($Input)*);
+        undos_with_only_output!([const M: bool] M ($($head: $Head),*) $($Input)*);
+
+        #[diagnostic::do_not_recommend]
+        impl<F, R, U, $($Head,)* $($Input),*> Undo<($($Head,)*), ($($Input,)*), U, true, OnlyInputs> for F
+        where
+            F: FnOnce($($Head,)* $($Input),*) -> R + Send + 'static,
+        {
+            type Completed = Box<dyn FnOnce($($Head,)* $($Input,)* U) -> R + Send>;
+            fn completed(self) -> Self::Completed {
+                Box::new(|$($head,)* $($input,)* _| self($($head,)* $($input),*))
             }
         }
     };
@@ -135,13 +209,13 @@ macro_rules! up_to {
         undos!((cx: Cx));
         undos!((cx: Cx, tx: Tx));
     };
-    ($First:ident $($Input:ident)*) => {
-        undos_with_inputs!((cx: Cx) $First $($Input)*);
-        undos_with_inputs!((cx: Cx, tx: Tx) $First $($Input)*);
+    ($first:ident: $First:ident $($input:ident: $Input:ident)*) => {
+        undos_with_inputs!((cx: Cx) $first: $First $($input: $Input)*);
+        undos_with_inputs!((cx: Cx, tx: Tx) $first: $First $($input: $Input)*);
         undos_with_only_context!($First $($Input)*);
         checks!($First $($Input)*);
-        up_to!($($Input)*);
+        up_to!($($input: $Input)*);
     };
 }
 
-up_to!(I1 I2 I3 I4 I5 I6 I7 I8 I9 I10 I11 I12);
+up_to!(i1: I1 i2: I2 i3: I3 i4: I4 i5: I5 i6: I6 i7: I7 i8: I8 i9: I9 i10: I10 i11: I11 i12: I12);

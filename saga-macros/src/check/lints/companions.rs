@@ -188,8 +188,10 @@ impl Companion {
     /// Finds a step's input that an undo names where it receives the output. If it receives a plain reference, both
     /// can have the same type.
     fn input_in_place_of_output<'a>(&self, step: &'a StepModel) -> Option<&'a Ident> {
-        if step.transaction.is_none() {
-            step.settings.get_inside("compensable", "needs")?;
+        let gets_reference = step.transaction.is_some() || step.needs_output();
+        let may_be_the_input = step.undo_may_omit_output() && step.inputs.len() == 1;
+        if !gets_reference || may_be_the_input {
+            return None;
         }
         let mut parameters = typed_inputs(&self.function.sig).skip(1 + usize::from(step.transaction.is_some()));
         let only = parameters.next()?;
