@@ -53,6 +53,8 @@ pub(crate) enum Takes {
     Path,
     /// `= Name`, for a type that the macro generates.
     TypeName,
+    /// `= path`, or `= path(a, b)` with the names of the values that the function takes.
+    Function,
     /// `= other_saga(..)`, or a closure with one parameter that makes such a call.
     Start,
     /// `(name: Type = expression, ..)`.
@@ -135,11 +137,11 @@ pub(crate) static PROPERTIES: &[Property] = &[
     ),
     row(Place::Step, "allow", Takes::Names, "allow(misused_key)"),
     row(Place::Step, "crate", Takes::Path, "crate = path::to::typed_sagas"),
-    row(Place::Compensable, "undo", Takes::Path, "undo = release"),
+    row(Place::Compensable, "undo", Takes::Function, "undo = release"),
     row(Place::Compensable, "needs", Takes::Word(&["output"]), "needs = output"),
     row(Place::Compensable, "expires_after", Takes::Duration, "expires_after = \"7d\""),
     row(Place::Compensable, "retry", Takes::Inside(Place::Retry), "retry(max_attempts = 8)"),
-    row(Place::Verifiable, "check", Takes::Path, "check = find"),
+    row(Place::Verifiable, "check", Takes::Function, "check = find"),
     row(Place::Verifiable, "settle", Takes::MaybeNoTime, "settle = \"10s\""),
     row(Place::Verifiable, "retry", Takes::Inside(Place::Retry), "retry(max_attempts = 20)"),
     row(Place::Verifiable, "detects_undo", Takes::Nothing, "detects_undo"),

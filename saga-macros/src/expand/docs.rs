@@ -166,7 +166,7 @@ fn describe(value: &Value) -> String {
         Value::Amount(amount) => amount.to_string(),
         Value::Factor(factor) => factor.to_string(),
         Value::Switch(on) => on.to_string(),
-        Value::Path(path) => written(path),
+        Value::Path(path) | Value::Call(path, _) => written(path),
         Value::Constant(constant) => source(&constant.expression),
         Value::Expression(expression) => source(expression),
         Value::Start(start) => written(&start.saga),

@@ -4,7 +4,7 @@
 //! describes how each input is passed (see `inputs::form`).
 
 use super::inputs;
-use super::step_calls::{completed_undo, spanned_call, variables};
+use super::step_calls::{companion_call, spanned_call, undo_function, variables};
 use crate::model::{StepModel, krate_span};
 use proc_macro2::{Ident, TokenStream};
 use quote::{quote, quote_spanned};
@@ -46,13 +46,14 @@ fn run(step: &StepModel, lock: &TokenStream, forms: &TokenStream) -> TokenStream
 
 /// The call has the span of the user's path, so a wrong signature is reported there.
 fn undo(step: &StepModel, lock: &TokenStream, forms: &TokenStream) -> Option<TokenStream> {
-    let path = step.settings.inside("compensable")?.path("undo")?;
+    let undo = step.undo.as_ref()?;
+    let path = &undo.path;
     let krate = krate_span(&step.krate, path.span());
     let ([cx, tx, made], others) = (["cx", "tx", "made"].map(inputs::local), variables(step, None));
     let method = inputs::numbered("own_undo", &step.inputs, path.span());
     let output = quote_spanned!(path.span()=> #made.get());
-    let arguments = quote!(#krate::__private::UndoContext::of(#cx), &mut #tx #others, #output);
-    let call = spanned_call(&completed_undo(step, path, true), &arguments, path.span());
+    let head = quote!(#krate::__private::UndoContext::of(#cx), &mut #tx);
+    let call = companion_call(step, undo, &undo_function(step, undo, true), &head, Some(output));
     Some(quote! {
         .#method(|#cx #others, #made| async move {
             let (mut #tx, #made) = match #lock.for_undo(#made).await {

@@ -3,12 +3,12 @@
 //! In this file, `made` is the step's output as an undo receives it, and `forms` describes how each input is passed
 //! (see `inputs::form`).
 
-use super::step_calls::{completed, completed_undo, spanned_call, variables};
+use super::step_calls::{check_function, companion_call, spanned_call, undo_function, variables};
 use super::text::option;
 use super::{hooks, inputs, own_connection, step_function, text, wrapper};
 use crate::check::is;
 use crate::constant::Number;
-use crate::model::{Borrowed, Evidence, Passed, StepModel, arguments, krate_span};
+use crate::model::{Borrowed, Companion, Evidence, Passed, StepModel, arguments, krate_span};
 use crate::parse::{Attributes, Settings};
 use crate::source;
 use crate::syntax::{is_one_of, type_ident};
@@ -134,29 +134,40 @@ fn run(step: &StepModel, forms: &TokenStream) -> TokenStream {
 
 /// Generates the call that passes the undo. It has the span of the user's path, so a wrong signature is reported there.
 fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
-    let path = step.settings.inside("compensable")?.path("undo")?;
-    let needs_output = step.needs_output() && (step.transaction.is_some() || !takes_made(path));
-    let method = |name: &str| inputs::numbered(name, &step.inputs, path.span());
-    let undo = completed_undo(step, path, needs_output);
-    Some(match &step.transaction {
-        Some(transaction) => {
-            let method = method("undo_work");
-            let krate = &step.krate;
-            let ([cx, tx, made], inputs) = (["cx", "tx", "made"].map(inputs::local), variables(step, None));
-            let arguments = quote!(#krate::__private::UndoContext::of(#cx), &mut #tx #inputs, #made);
-            let call = spanned_call(&undo, &arguments, path.span());
-            let parameters = variables(step, Some(made));
-            let work = transactional_closure(step, transaction, &parameters, Some(committed_output(step, path)), &call);
-            quote!(.#method(#work, #forms))
-        }
+    let undo = step.undo.as_ref()?;
+    let (method, function) = match &step.transaction {
+        Some(transaction) => ("undo_work", transactional_undo(step, undo, transaction)),
         None => {
-            let method = method(if needs_output { "undo_made" } else { "undo" });
-            let output = step.result.as_ref().map(|(output, _)| output);
-            let borrowed_output = if needs_output { output } else { None };
-            let function = function(step, undo, Some(borrowed_output));
-            quote!(.#method(#function, #forms))
+            let gets_reference = step.needs_output() && (undo.arguments.is_some() || !takes_made(&undo.path));
+            (if gets_reference { "undo_made" } else { "undo" }, plain_undo(step, undo, gets_reference))
         }
-    })
+    };
+    let method = inputs::numbered(method, &step.inputs, undo.path.span());
+    Some(quote!(.#method(#function, #forms)))
+}
+
+/// Generates the undo of a step without a transaction. `gets_reference` tells whether the output is passed as `&T`.
+fn plain_undo(step: &StepModel, undo: &Companion, gets_reference: bool) -> TokenStream {
+    let function = undo_function(step, undo, gets_reference);
+    let may_coerce_output = gets_reference && step.result.as_ref().is_some_and(|(output, _)| has_deref_target(output));
+    if !needs_closure(step, undo) && !may_coerce_output {
+        return function;
+    }
+    let ([cx, made], inputs) = (["cx", "made"].map(inputs::local), variables(step, None));
+    let call = companion_call(step, undo, &function, &quote!(#cx), Some(quote!(#made)));
+    // The undo selects the type of the output, unless it does not take it.
+    let annotation = (undo.omits_output() && !gets_reference).then(|| quote!(: ::core::option::Option<_>));
+    quote!(|#cx #inputs, #made #annotation| #call)
+}
+
+fn transactional_undo(step: &StepModel, undo: &Companion, transaction: &Type) -> TokenStream {
+    let krate = &step.krate;
+    let [cx, tx, made] = ["cx", "tx", "made"].map(inputs::local);
+    let function = undo_function(step, undo, step.needs_output());
+    let head = quote!(#krate::__private::UndoContext::of(#cx), &mut #tx);
+    let call = companion_call(step, undo, &function, &head, Some(quote!(#made)));
+    let conversion = if undo.omits_output() { None } else { Some(committed_output(step, &undo.path)) };
+    transactional_closure(step, transaction, &variables(step, Some(made)), conversion, &call)
 }
 
 /// Returns whether an undo in the same file takes `StepOutput<'_, T>` or an `Option`. Such an undo is passed that type
@@ -173,33 +184,22 @@ fn takes_made(undo: &Path) -> bool {
 
 /// Generates the call that passes the check, spanned like the undo.
 fn check(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
-    let path = step.settings.inside("verifiable")?.path("check")?;
-    let method = inputs::numbered("check", &step.inputs, path.span());
-    let check = match step.inputs.len() {
-        0 => quote!(#path),
-        inputs => completed(step, path, &format!("complete_check::<({}), _, _>", "_,".repeat(inputs))),
-    };
-    let function = function(step, check, None);
+    let check = step.check.as_ref()?;
+    let method = inputs::numbered("check", &step.inputs, check.path.span());
+    let mut function = check_function(step, check);
+    if needs_closure(step, check) {
+        let (cx, inputs) = (inputs::local("cx"), variables(step, None));
+        let call = companion_call(step, check, &function, &quote!(#cx), None);
+        function = quote!(|#cx #inputs| #call);
+    }
     Some(quote!(.#method(#function, #forms)))
 }
 
-/// Generates an expression for the user's undo or check function. `made` is `None` for a check, and `Some` for an undo.
-/// The inner value is the step's output type, if the undo takes the output by reference.
-///
-/// The function is wrapped in a closure only if deref coercion may be needed, because closures cost compile time. An
-/// example is a function that takes `&str` where the step takes `&String`.
-fn function(step: &StepModel, function: TokenStream, made: Option<Option<&Type>>) -> TokenStream {
-    let borrowed = step.inputs.iter().filter_map(|input| match &input.passed {
-        Passed::Borrowed(Borrowed::Whole(ty)) => Some(ty),
-        _ => None,
-    });
-    if !borrowed.chain(made.flatten()).any(has_deref_target) {
-        return function;
-    }
-    let cx = inputs::local("cx");
-    let others = variables(step, made.map(|_| inputs::local("made")));
-    let call = spanned_call(&function, &quote!(#cx #others), function.span());
-    quote!(|#cx #others| #call)
+/// Returns whether the inputs of an undo or a check must pass through a closure, which costs compile time. It selects
+/// the named inputs, and allows deref coercion, as for a function that takes `&str` where the step takes `&String`.
+fn needs_closure(step: &StepModel, companion: &Companion) -> bool {
+    let may_coerce = |passed: &Passed| matches!(passed, Passed::Borrowed(Borrowed::Whole(ty)) if has_deref_target(ty));
+    companion.arguments.is_some() || step.inputs.iter().any(|input| may_coerce(&input.passed))
 }
 
 fn has_deref_target(ty: &Type) -> bool {

@@ -63,7 +63,7 @@ pub(crate) fn wrong_form(property: &Property) -> String {
         Takes::Names => {
             format!("`{}` takes the names of whole inputs\nhelp: write `{}`", property.name, property.example)
         }
-        Takes::Path if property.name != "crate" => {
+        Takes::Path | Takes::Function if property.name != "crate" => {
             let what = match property.name {
                 "limit" => "a constant of type `Limit`",
                 "breaker" => "a constant of type `Breaker`",
@@ -220,11 +220,27 @@ pub(crate) fn evidence_of_a_type(output: &syn::Type) -> String {
     )
 }
 
-pub(crate) fn input_in_place_of_output(input: &Ident) -> String {
+pub(crate) fn input_in_place_of_output(undo: &Ident, input: &Ident) -> String {
     format!(
-        "this undo would receive the step's output as `{input}`, which is the name of an input\nhelp: take all inputs and then the output, or give the output another name"
+        "this undo would receive the step's output as `{input}`, which is the name of an input\nhelp: write `undo = {undo}({input})` for the input, or `undo = {undo}(output)` for the output"
     )
 }
+
+pub(crate) fn argument_not_a_name(property: &str) -> String {
+    format!("`{property}` takes the names of whole inputs\nhelp: pass the input, and compute the value in the function")
+}
+
+pub(crate) fn unknown_argument(name: &Ident, known: &[String]) -> String {
+    let help = match known {
+        [] => "this step has no inputs, so remove the parentheses".to_owned(),
+        _ => format!("choose from `{}`", known.join("`, `")),
+    };
+    format!(
+        "`{name}` is not an input of this step\nnote: the context and any transaction are passed first, and are not named\nhelp: {help}"
+    )
+}
+
+pub(crate) const AMBIGUOUS_OUTPUT: &str = "`output` is both the step's output and the name of an input\nhelp: rename the input, and keep its name in the journal with `#[name = \"output\"]`";
 
 pub(crate) const WRAPPER_WITH_A_BODY: &str = "a step with `wraps` runs only the code of the wrapped step\nhelp: write `;` instead of the body, and do other work in another step or in a part";
 pub(crate) const WRAPPER_WITH_A_TRANSACTION: &str =

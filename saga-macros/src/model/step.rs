@@ -1,5 +1,6 @@
 //! The model of a step: its function, environment, inputs and declared properties.
 
+use super::companion::Companion;
 use super::krate::krate;
 use super::parameters::{self, Parameter};
 use crate::errors::Errors;
@@ -22,6 +23,8 @@ pub(crate) struct StepModel {
     /// The `T` of the parameter `&mut T`, if the step is `transactional`.
     pub(crate) transaction: Option<Type>,
     pub(crate) inputs: Vec<Parameter>,
+    pub(crate) undo: Option<Companion>,
+    pub(crate) check: Option<Companion>,
     /// `(T, E)` of the result.
     pub(crate) result: Option<(Type, Type)>,
     /// Whether the signature is valid, so that code to call the function can be generated.
@@ -79,7 +82,11 @@ impl StepModel {
         let result = parameters::result_types(&item.signature, &krate, Place::Step, errors);
         let callable =
             errors.count() == before && item.signature.asyncness.is_some() && item.signature.generics.params.is_empty();
-        StepModel { item, settings, krate, context, environment, transaction, inputs, result, callable }
+        // An invalid signature may have lost inputs, whose names would then be reported as unknown.
+        let [undo, check] = [("compensable", "undo"), ("verifiable", "check")].map(|(group, property)| {
+            if callable { Companion::read(settings.inside(group)?, property, &inputs, errors) } else { None }
+        });
+        StepModel { item, settings, krate, context, environment, transaction, inputs, undo, check, result, callable }
     }
 
     /// Returns the step in `wraps = ..`, unless that is the step itself, which the checks reject.

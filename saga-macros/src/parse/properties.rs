@@ -40,6 +40,8 @@ pub(crate) enum Value {
     Factor(f64),
     Switch(bool),
     Path(Path),
+    /// A function, and the names of its arguments.
+    Call(Path, Vec<Ident>),
     Inside(Settings),
     Paths(Vec<Path>),
     Requirements(Vec<Vec<Path>>),
@@ -221,10 +223,24 @@ impl Settings {
         }
     }
 
+    pub(crate) fn path(&self, name: &str) -> Option<&Path> {
+        match self.value(name)? {
+            Value::Path(path) | Value::Call(path, _) => Some(path),
+            _ => None,
+        }
+    }
+
+    /// Returns the `a, b` of `name = function(a, b)`.
+    pub(crate) fn arguments(&self, name: &str) -> Option<&[Ident]> {
+        match self.value(name)? {
+            Value::Call(_, arguments) => Some(arguments),
+            _ => None,
+        }
+    }
+
     getters! {
         text: Text -> LitStr;
         constant: Constant -> Constant;
-        path: Path -> Path;
         inside: Inside -> Settings;
         paths: Paths -> Vec<Path>;
         requirements: Requirements -> Vec<Vec<Path>>;
@@ -348,6 +364,7 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
             }
             Value::Path(name.into())
         }
+        Takes::Function => function(property, input, error)?,
         Takes::Word(words) => {
             let given = after_equals(input, Ident::parse_any, error)?;
             if words.iter().all(|word| given != word) {
@@ -367,6 +384,19 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
         | Takes::Switch => scalar(property, input, errors, error)?,
     };
     if input.is_empty() { Ok(value) } else { Err(error()) }
+}
+
+/// Parses `= path` or `= path(a, b)`.
+fn function(property: &Property, input: ParseStream<'_>, error: WrongForm<'_>) -> syn::Result<Value> {
+    let path = after_equals(input, Path::parse_mod_style, error)?;
+    if !input.peek(syn::token::Paren) {
+        return Ok(Value::Path(path));
+    }
+    let arguments: proc_macro2::Group = input.parse()?;
+    let names = Punctuated::<Ident, Token![,]>::parse_terminated
+        .parse2(arguments.stream())
+        .map_err(|cause| syn::Error::new(cause.span(), messages::argument_not_a_name(property.name)))?;
+    Ok(Value::Call(path, names.into_iter().collect()))
 }
 
 /// Parses the content of `once(..)` or `exclusive(..)`. `place` gives the properties that may follow the key, if any.

@@ -6,6 +6,7 @@ pub mod derive_failure;
 pub mod former_names;
 pub mod generic_parts;
 mod goldens;
+pub mod named_inputs;
 pub mod omitted_evidence;
 pub mod omitted_output;
 pub mod other_attributes;

@@ -113,9 +113,9 @@ impl<'a, E> CheckContext<'a, E> for &'a UndoCx<E> {
 /// A parameter type through which an undo can receive its step's output.
 #[diagnostic::on_unimplemented(
     message = "an undo cannot receive its step's output as `{Self}`",
-    label = "the last parameter of this undo does not match the step's output",
+    label = "this undo's parameter does not match the step's output",
     note = "the reply may have been lost, so write `made: StepOutput<'_, {T}>`, or `made: Option<&{T}>`; with `needs = output` it is `made: &{T}`",
-    note = "an undo that takes the step's inputs also takes its output, as the last parameter"
+    note = "to take inputs without the output, name them in the step's attribute, as in `undo = refund(booking)`"
 )]
 pub trait UndoOutput<'a, T> {
     /// Converts the output, which is `None` if it is unknown.

@@ -1,7 +1,8 @@
 //! Lets an undo or a check leave out parameters. Used by generated code.
 //!
 //! A macro cannot see a function of another module, so trait selection counts its parameters. A function with all
-//! parameters is returned unchanged, which keeps the compiler's coercions and its messages about their types.
+//! parameters is returned unchanged, which keeps the compiler's coercions and its messages about their types. If the
+//! attribute names the arguments, as in `undo = refund(booking)`, the macro calls the function without this module.
 //!
 //! `Head` is a tuple of the context and any transaction, and `Inputs` a tuple of the step's inputs.
 //!
@@ -32,6 +33,7 @@ pub enum Complete {}
 #[diagnostic::on_unimplemented(
     message = "this undo has the wrong number of parameters",
     label = "expected `(cx)`, `(cx, output)`, or `(cx, all inputs of the step, output)`",
+    note = "to take only some of these, name them in the step's attribute, as in `undo = refund(booking, output)`",
     note = "the undo of a `transactional` step also takes the transaction, after `cx`"
 )]
 pub trait Undo<Head, Inputs, Unused, const MAY_OMIT_OUTPUT: bool, Form> {
@@ -44,7 +46,8 @@ pub trait Undo<Head, Inputs, Unused, const MAY_OMIT_OUTPUT: bool, Form> {
 /// A function with as many parameters as a check may have.
 #[diagnostic::on_unimplemented(
     message = "this check has the wrong number of parameters",
-    label = "expected `(cx)`, or `(cx, all inputs of the step)`"
+    label = "expected `(cx)`, or `(cx, all inputs of the step)`",
+    note = "to take only some inputs, name them in the step's attribute, as in `check = find(booking)`"
 )]
 pub trait Check<Inputs, Form> {
     /// A function that takes all parameters.

@@ -62,7 +62,8 @@ pub enum NoTransaction {
 #[diagnostic::on_unimplemented(
     message = "an undo cannot receive its step's output as `{Self}`",
     label = "this undo's parameter does not match the step's output",
-    note = "write `output: &{T}`"
+    note = "write `output: &{T}`",
+    note = "to take inputs without the output, name them in the step's attribute, as in `undo = refund(booking)`"
 )]
 pub trait CommittedOutput<'a, T>: Sized {
     /// Converts the output. Returns `None` if it is unknown and this type cannot say so.

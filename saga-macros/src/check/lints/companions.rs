@@ -82,7 +82,7 @@ impl Companion {
         if self.is_undo()
             && let Some(input) = self.input_in_place_of_output(step)
         {
-            errors.at(path, messages::input_in_place_of_output(input));
+            errors.at(path, messages::input_in_place_of_output(&self.function.sig.ident, input));
         }
         let forms = Forms::compare(step, sent, &self.forms());
         let defined = format!("`{}` is defined", self.function.sig.ident);
@@ -190,7 +190,8 @@ impl Companion {
     fn input_in_place_of_output<'a>(&self, step: &'a StepModel) -> Option<&'a Ident> {
         let gets_reference = step.transaction.is_some() || step.needs_output();
         let may_be_the_input = step.undo_may_omit_output() && step.inputs.len() == 1;
-        if !gets_reference || may_be_the_input {
+        let names_its_arguments = step.settings.inside("compensable")?.arguments("undo").is_some();
+        if !gets_reference || may_be_the_input || names_its_arguments {
             return None;
         }
         let mut parameters = typed_inputs(&self.function.sig).skip(1 + usize::from(step.transaction.is_some()));
