@@ -1,26 +1,26 @@
 //! Books two trips. The second payment is declined, so its seat is released.
 use std::{error::Error, sync::Arc};
-use typed_sagas::{Defaults, StepOutput, prelude::*};
+use typed_sagas::{Defaults, prelude::*};
 
-#[step(compensable(undo = release_seat), provisional, idempotent(key))]
+#[step(compensable(undo = release_seat(city)), provisional, idempotent(key))]
 async fn reserve_seat(cx: &StepCx, city: &str) -> Result<u32, PlainFailure> {
     println!("reserve a seat to {city}, key {}", cx.key());
     Ok(17)
 }
 
-/// An undo receives the step's inputs, and its output unless the reply was lost.
-async fn release_seat(_cx: &UndoCx, city: &str, _seat: StepOutput<'_, u32>) -> Result<(), PlainFailure> {
+/// An undo receives the inputs that its step names. It also runs if the step's reply was lost.
+async fn release_seat(_cx: &UndoCx, city: &str) -> Result<(), PlainFailure> {
     println!("release the seat to {city}");
     Ok(())
 }
 
-#[step(compensable(undo = refund), idempotent(key), once(payment = booking))]
+#[step(compensable(undo = refund(booking, euros)), idempotent(key), once(payment = booking))]
 async fn charge(cx: &StepCx, booking: &str, euros: u32) -> Result<u32, PlainFailure> {
     println!("charge {euros} euros for {booking}, key {}", cx.key());
     if euros > 500 { Err(PlainFailure::refused("the card's limit is 500 euros")) } else { Ok(euros) }
 }
 
-async fn refund(_cx: &UndoCx, booking: &str, euros: u32, _charged: StepOutput<'_, u32>) -> Result<(), PlainFailure> {
+async fn refund(_cx: &UndoCx, booking: &str, euros: u32) -> Result<(), PlainFailure> {
     println!("refund {euros} euros for {booking}");
     Ok(())
 }

@@ -15,30 +15,32 @@
 /// # Reversibility
 ///
 /// ## `compensable(undo = f)`
-/// `f` undoes the effect. It takes an [`UndoCx`](crate::UndoCx), the step's inputs, and the step's output as a
-/// [`StepOutput`](crate::StepOutput). The output is `Unknown` if the reply was lost, in which case the effect may or
-/// may not exist. `f` may leave out the inputs, or both the inputs and the output.
-/// A nested `retry(..)` sets the undo's retry policy.
+/// `f` undoes the effect. It takes an [`UndoCx`](crate::UndoCx), and then the values that the attribute names, in that
+/// order: `undo = f(city, output)`. Each name is an input of the step, or `output`. The output is a
+/// [`StepOutput`](crate::StepOutput), which is `Unknown` if the reply was lost. The effect then may or may not exist.
+///
+/// Without names, `f` takes `(cx)`, `(cx, output)` or `(cx, all inputs, output)`. If the step returns `()` and does not
+/// declare `needs = output`, `f` may also take `(cx, all inputs)`. A nested `retry(..)` sets the undo's retry policy.
 /// ```
 /// # use typed_sagas::{UndoCx, PlainFailure, StepCx, step};
 /// # struct Airline;
 /// # impl Airline {
 /// #     async fn hold(&self, _city: &str, _key: &str) -> Result<u32, PlainFailure> { Ok(17) }
-/// #     async fn release(&self, _key: &str) -> Result<(), PlainFailure> { Ok(()) }
+/// #     async fn release(&self, _city: &str, _key: &str) -> Result<(), PlainFailure> { Ok(()) }
 /// # }
-/// #[step(compensable(undo = release, retry(max_attempts = 12)), idempotent(key))]
+/// #[step(compensable(undo = release(city), retry(max_attempts = 12)), idempotent(key))]
 /// async fn reserve(cx: &StepCx<Airline>, city: &str) -> Result<u32, PlainFailure> {
 ///     cx.env().hold(city, cx.key()).await
 /// }
 ///
-/// async fn release(cx: &UndoCx<Airline>) -> Result<(), PlainFailure> {
-///     cx.env().release(cx.effect_key()).await
+/// async fn release(cx: &UndoCx<Airline>, city: &str) -> Result<(), PlainFailure> {
+///     cx.env().release(city, cx.effect_key()).await
 /// }
 /// ```
 ///
 /// ## `compensable(undo = f, needs = output)`
-/// `f` requires the step's output, so an unknown outcome must be resolved first. The step must also be `verifiable` or
-/// `transactional`, or declare `unknown = review`.
+/// `f` requires the step's output, and takes it as `&Output`. An unknown outcome must be resolved first, so the step
+/// must also be `verifiable` or declare `unknown = review`. A `transactional` step does not need this declaration.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, UndoCx, step};
 /// # struct Bank;
@@ -51,7 +53,7 @@
 ///     cx.env().charge(cents, cx.key()).await
 /// }
 ///
-/// async fn refund(cx: &UndoCx<Bank>, _cents: u64, payment: &String) -> Result<(), PlainFailure> {
+/// async fn refund(cx: &UndoCx<Bank>, payment: &str) -> Result<(), PlainFailure> {
 ///     cx.env().refund(payment).await
 /// }
 /// ```
@@ -59,6 +61,9 @@
 /// ## `verifiable(check = g)`
 /// `g` looks up the effect and returns [`CheckResult`](crate::CheckResult). On its own, `verifiable` means that the
 /// effect may stay when the run is undone. It can also be combined with `compensable` or `irreversible`.
+/// `g` takes a `StepCx`, and then the inputs that the attribute names: `check = g(text)`. Without names, it takes all
+/// inputs or none.
+///
 /// After a lost reply, "not found" is inconclusive until the step's timeout has passed. If lookups can lag,
 /// `settle = "10s"` adds 10 seconds to that. A nested `retry(..)` sets the retry policy of the lookups.
 /// ```
@@ -137,10 +142,10 @@
 /// ## `transactional`
 /// The step writes to tables in the engine's own database. Its effect and its outcome commit together, so the outcome
 /// is never unknown. The second parameter is the transaction: `SqliteTransaction`, `PgTransaction` or
-/// `MySqlTransaction`.
+/// `MySqlTransaction`. The undo also takes the transaction after its context, and may take the output as `&Output`.
 #[cfg_attr(feature = "sqlite", doc = "```")]
 #[cfg_attr(not(feature = "sqlite"), doc = "```ignore")]
-/// # use typed_sagas::{StepOutput, PlainFailure, SqliteStore, SqliteTransaction, StepCx, UndoCx, step};
+/// # use typed_sagas::{PlainFailure, SqliteStore, SqliteTransaction, StepCx, UndoCx, step};
 /// #[step(compensable(undo = give_back), transactional)]
 /// async fn take_stock(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction, item: &str) -> Result<(), PlainFailure> {
 ///     tx.execute("UPDATE stock SET left = left - 1 WHERE item = ?1", [item])
@@ -148,12 +153,7 @@
 ///     Ok(())
 /// }
 ///
-/// async fn give_back(
-///     _cx: &UndoCx<SqliteStore>,
-///     tx: &mut SqliteTransaction,
-///     item: &str,
-///     _made: StepOutput<'_, ()>,
-/// ) -> Result<(), PlainFailure> {
+/// async fn give_back(_cx: &UndoCx<SqliteStore>, tx: &mut SqliteTransaction, item: &str) -> Result<(), PlainFailure> {
 ///     tx.execute("UPDATE stock SET left = left + 1 WHERE item = ?1", [item])
 ///         .map_err(|error| PlainFailure::transient(error.to_string()))?;
 ///     Ok(())

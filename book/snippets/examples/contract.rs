@@ -3,7 +3,7 @@
 use book_snippets::{Gateway, GatewayError};
 use std::error::Error;
 use typed_sagas::{
-    CheckResult, Environment, Step, StepCx, StepOutput, UndoCx,
+    CheckResult, Environment, Step, StepCx, UndoCx,
     contract::{DEFAULT_TIMEOUT, OnUnknown, Retry, Reversibility},
     step,
     time::{millis, minutes, seconds},
@@ -16,13 +16,7 @@ pub async fn reserve(cx: &StepCx<Gateway>, title: &str, copies: u32) -> Result<u
     cx.env().post("reserve", cx.key(), &format!("{copies} copies of {title}")).await
 }
 
-/// Takes the inputs of the step, then its output. `_made` is `StepOutput::Unknown` if the reply was lost.
-pub async fn release(
-    cx: &UndoCx<Gateway>,
-    _title: &str,
-    _copies: u32,
-    _made: StepOutput<'_, u64>,
-) -> Result<(), GatewayError> {
+pub async fn release(cx: &UndoCx<Gateway>) -> Result<(), GatewayError> {
     cx.env().revert("release", cx.effect_key()).await
 }
 // ANCHOR_END: compensable
@@ -34,12 +28,12 @@ pub async fn charge(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, GatewayErro
     cx.env().post("charge", cx.key(), &format!("{cents} cents")).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, payment: &u64) -> Result<(), GatewayError> {
+pub async fn refund(cx: &UndoCx<Gateway>, payment: &u64) -> Result<(), GatewayError> {
     cx.env().post("refund", cx.undo_key(), &format!("payment {payment}")).await?;
     Ok(())
 }
 
-pub async fn find_payment(cx: &StepCx<Gateway>, _cents: u64) -> Result<CheckResult<u64>, GatewayError> {
+pub async fn find_payment(cx: &StepCx<Gateway>) -> Result<CheckResult<u64>, GatewayError> {
     let payment = cx.env().find("find_payment", cx.effect_key()).await?;
     Ok(payment.map_or(CheckResult::NotApplied, CheckResult::Applied))
 }

@@ -5,7 +5,7 @@ use std::error::Error;
 use std::path::Path;
 use std::sync::Arc;
 use typed_sagas::{
-    Defaults, Engine, Failure, RunOutcome, Saga, SqliteStore, SqliteTransaction, StepCx, StepError, saga,
+    Defaults, Engine, Failure, RunOutcome, Saga, SqliteStore, SqliteTransaction, StepCx, StepError, UndoCx, saga,
     sqlite::rusqlite::{self, params},
     step,
 };
@@ -27,7 +27,7 @@ impl From<rusqlite::Error> for ShopError {
 }
 
 // ANCHOR: steps
-#[step(transactional, compensable(undo = restock, needs = output))]
+#[step(transactional, compensable(undo = restock(article, output)))]
 pub async fn deduct(
     _cx: &StepCx<SqliteStore>,
     tx: &mut SqliteTransaction,
@@ -40,13 +40,12 @@ pub async fn deduct(
 }
 
 pub async fn restock(
-    _cx: &StepCx<SqliteStore>,
+    _cx: &UndoCx<SqliteStore>,
     tx: &mut SqliteTransaction,
     article: &str,
-    _count: u32,
-    made: &u32,
+    count: &u32,
 ) -> Result<(), ShopError> {
-    tx.execute("UPDATE stock SET left = left + ?2 WHERE article = ?1", params![article, made])?;
+    tx.execute("UPDATE stock SET left = left + ?2 WHERE article = ?1", params![article, count])?;
     Ok(())
 }
 // ANCHOR_END: steps

@@ -17,7 +17,7 @@ pub struct Order {
 }
 
 /// `orders.cart` is unique, so this is refused if the cart has an order.
-#[step(transactional(own_connection), compensable(undo = delete_order))]
+#[step(transactional(own_connection), compensable(undo = delete_order(cart)))]
 pub async fn create_order(cx: &StepCx<Database>, tx: &mut Transaction, cart: i64) -> anyhow::Result<Order> {
     let columns = (carts::stripe_customer, carts::article, carts::quantity, articles::cents);
     let order = carts::table.find(cart).inner_join(articles::table).select(columns).get_result(&mut **tx).await?;
@@ -26,7 +26,7 @@ pub async fn create_order(cx: &StepCx<Database>, tx: &mut Transaction, cart: i64
     Ok(order)
 }
 
-async fn delete_order(_cx: &UndoCx<Database>, tx: &mut Transaction, cart: i64, _: &Order) -> anyhow::Result<()> {
+async fn delete_order(_cx: &UndoCx<Database>, tx: &mut Transaction, cart: i64) -> anyhow::Result<()> {
     diesel::delete(orders::table.find(cart)).execute(&mut **tx).await?;
     Ok(())
 }
@@ -40,7 +40,7 @@ pub async fn reserve_stock(_cx: &StepCx<Database>, tx: &mut Transaction, order: 
     Ok(())
 }
 
-async fn restock(_cx: &UndoCx<Database>, tx: &mut Transaction, order: &Order, _: &()) -> anyhow::Result<()> {
+async fn restock(_cx: &UndoCx<Database>, tx: &mut Transaction, order: &Order) -> anyhow::Result<()> {
     let stock = articles::stock.eq(articles::stock + order.quantity);
     diesel::update(articles::table.find(order.article)).set(stock).execute(&mut **tx).await?;
     Ok(())

@@ -11,7 +11,11 @@ use stripe_core::payment_intent::{
 use stripe_core::{PaymentIntentStatus as Status, RefundPendingReason, refund::CreateRefund};
 use typed_sagas::{CheckResult, PlainFailure, StepCx, UndoCx, step};
 
-#[step(compensable(undo = refund, needs = output), verifiable(check = find_payment), idempotent(key, ttl = "24h"))]
+#[step(
+    compensable(undo = refund, needs = output),
+    verifiable(check = find_payment(order)),
+    idempotent(key, ttl = "24h")
+)]
 pub async fn charge(cx: &StepCx<Client>, order: &Order, card: &str) -> anyhow::Result<String> {
     let payment = CreatePaymentIntent::new(order.unit_cents * i64::from(order.quantity), stripe_types::Currency::EUR)
         .customer(&order.stripe_customer)
@@ -46,7 +50,7 @@ fn classify(error: StripeError) -> PlainFailure {
 // ANCHOR_END: charge
 
 // ANCHOR: check
-async fn find_payment(cx: &StepCx<Client>, order: &Order, _card: &str) -> anyhow::Result<CheckResult<String>> {
+async fn find_payment(cx: &StepCx<Client>, order: &Order) -> anyhow::Result<CheckResult<String>> {
     let mut payments = ListPaymentIntent::new().customer(&order.stripe_customer).limit(100).paginate().stream(cx.env());
     while let Some(payment) = payments.try_next().await? {
         if payment.metadata.get("effect_key").is_some_and(|key| key == cx.effect_key()) {
