@@ -1,12 +1,13 @@
 //! Command-line parsing.
 
 use crate::bodies;
-use crate::compile_bench::{Kind, Options};
+use crate::compile_bench::{APPLICATION_SAGAS, Kind, Options};
 use crate::fuzz;
 use crate::metamorphic;
 use crate::suite::{Part, Scope};
 use lexopt::{Arg, Parser, ValueExt as _};
 use std::ffi::OsString;
+use std::path::PathBuf;
 
 /// The output of `cargo xtask --help`.
 pub(crate) const USAGE: &str = "\
@@ -46,9 +47,12 @@ usage: cargo xtask <task>
   install-check          install the library outside the checkout, from packages and from git, and run the README's program
   bless                  update the goldens (compiler messages, macro expansions, the trace); review the diff before committing
   bench compile [..]     measure what #[step] and #[saga] add to `cargo check`, compared with plain async fns
-      --rounds N         number of rounds; each checks all crates in random order (default 5)
-      --sagas N          sagas per large crate (default 100)
-      --only KIND        measure only `plain`, `steps` or `sagas`; may be repeated
+      --builds           instead measure cold builds and rebuilds of the README's program and of an application
+      --library DIR      with --builds, also measure another checkout; may be repeated
+      --peers            with --builds, also measure durare
+      --rounds N         number of checks of each crate, or rebuilds of each program (default 5)
+      --sagas N          sagas per large crate (default 100, or 30 with --builds)
+      --only KIND        generate only `plain`, `steps`, `sagas` or `states`; may be repeated
   bench speed [..]       measure throughput, latency and commits for each shape of saga; with --peers, also other engines
   bench scale [..]       measure long sagas, many runs and workers, memory use, and a restart with thousands of open runs
   bench load [..]        count the work and the delays under backlogs, hanging services, long queues and large stores
@@ -85,7 +89,7 @@ pub(crate) enum Task {
     InstallCheck,
     /// Update the goldens.
     Bless,
-    /// Measure the macros' compile time.
+    /// Measure compile times.
     BenchCompile(Options),
     /// Run a benchmark of `saga-benches`. The arguments are forwarded.
     Bench(Vec<OsString>),
@@ -170,15 +174,16 @@ fn parse_bodies(mut parser: Parser) -> Result<Task, lexopt::Error> {
             Arg::Long("seed") => options.seed = parser.value()?.parse()?,
             Arg::Long("families") => options.families = parser.value()?.parse()?,
             Arg::Long("walks") => options.walks = parser.value()?.parse()?,
-            Arg::Long("library") => {
-                // The path is relative to the caller's directory, but cargo will run elsewhere.
-                let library = std::path::absolute(parser.value()?).map_err(|error| error.to_string())?;
-                options.library = Some(library);
-            }
+            Arg::Long("library") => options.library = Some(absolute_path(&mut parser)?),
             other => return Err(other.unexpected()),
         }
     }
     Ok(Task::Bodies(options))
+}
+
+/// Parses an option's value as a path. It is relative to the caller's directory, but cargo will run elsewhere.
+fn absolute_path(parser: &mut Parser) -> Result<PathBuf, lexopt::Error> {
+    Ok(std::path::absolute(parser.value()?).map_err(|error| error.to_string())?)
 }
 
 fn parse_metamorphic(mut parser: Parser) -> Result<Task, lexopt::Error> {
@@ -208,16 +213,26 @@ fn parse_bench(mut parser: Parser) -> Result<Task, lexopt::Error> {
     }
     let mut options = Options::default();
     let mut only = Vec::new();
+    let mut sagas = None;
     while let Some(argument) = parser.next()? {
         match argument {
             Arg::Long("rounds") => options.rounds = parser.value()?.parse()?,
-            Arg::Long("sagas") => options.sagas = parser.value()?.parse()?,
+            Arg::Long("sagas") => sagas = Some(parser.value()?.parse()?),
+            Arg::Long("builds") => options.builds = true,
+            Arg::Long("library") => options.libraries.push(absolute_path(&mut parser)?),
+            Arg::Long("peers") => options.peers = true,
             Arg::Long("only") => only.push(parser.value()?.parse::<Kind>()?),
             other => return Err(other.unexpected()),
         }
     }
     if !only.is_empty() {
         options.kinds = only;
+    }
+    let default_sagas = if options.builds { APPLICATION_SAGAS } else { options.sagas };
+    options.sagas = sagas.unwrap_or(default_sagas);
+    let compares_libraries = options.peers || !options.libraries.is_empty();
+    if compares_libraries && !options.builds {
+        return Err("--library and --peers require --builds".into());
     }
     if options.rounds == 0 || options.sagas < 2 {
         return Err("a marginal cost requires at least 1 round and 2 sagas".into());
@@ -270,12 +285,21 @@ mod tests {
     }
 
     #[test]
+    fn whole_builds_have_a_smaller_default_size() {
+        let sagas = |arguments: &[&str]| match parsed(&[&["bench", "compile"], arguments].concat()) {
+            Ok(Task::BenchCompile(options)) => options.sagas,
+            other => panic!("expected the compile benchmark, found {other:?}"),
+        };
+        assert_eq!([sagas(&[]), sagas(&["--builds"]), sagas(&["--sagas", "7", "--builds"])], [100, 30, 7]);
+    }
+
+    #[test]
     fn compile_benchmark_rejects_options_that_prevent_a_comparison() {
         let Ok(Task::BenchCompile(options)) = parsed(&["bench", "compile", "--rounds", "3", "--only", "plain"]) else {
             panic!("expected the compile benchmark");
         };
         assert_eq!((options.rounds, options.kinds), (3, vec![Kind::Plain]));
-        for invalid in ["--rounds 0", "--sagas 1", "--only fast"] {
+        for invalid in ["--rounds 0", "--sagas 1", "--only fast", "--peers", "--library ."] {
             let arguments: Vec<&str> = ["bench", "compile"].into_iter().chain(invalid.split(' ')).collect();
             assert!(parsed(&arguments).is_err(), "{invalid} was accepted");
         }

@@ -41,12 +41,13 @@ pub(super) fn write(workspace: &Workspace, folder: &Path, options: &Options) -> 
     save(&folder.join("Cargo.lock"), &lock)?;
     for krate in &crates {
         save(&folder.join(krate.name()).join("Cargo.toml"), &manifest(*krate, &workspace.root))?;
-        save(&folder.join(krate.name()).join("src/lib.rs"), &source(*krate))?;
+        save(&folder.join(krate.name()).join("src/lib.rs"), &source(*krate, "saga_core"))?;
     }
     Ok(crates)
 }
 
-fn save(path: &Path, text: &str) -> Result<()> {
+/// Writes a file, and creates its folder.
+pub(super) fn save(path: &Path, text: &str) -> Result<()> {
     let folder = path.parent().unwrap_or(path);
     let saved = fs::create_dir_all(folder).and_then(|()| fs::write(path, text));
     saved.map_err(|error| format!("cannot write {}: {error}", path.display()))
@@ -56,7 +57,9 @@ fn manifest(krate: Crate, root: &Path) -> String {
     let core = match krate.kind {
         Kind::Plain => String::new(),
         // A TOML literal string, because the path may contain backslashes.
-        Kind::Steps | Kind::Sagas => format!("saga-core = {{ path = '{}' }}\n", root.join("saga-core").display()),
+        Kind::Steps | Kind::Sagas | Kind::States => {
+            format!("saga-core = {{ path = '{}' }}\n", root.join("saga-core").display())
+        }
     };
     format!(
         "[package]\nname = \"{}\"\nversion = \"0.0.0\"\nedition = \"2024\"\n\n[dependencies]\n{core}\
@@ -65,12 +68,12 @@ fn manifest(krate: Crate, root: &Path) -> String {
     )
 }
 
-fn source(krate: Crate) -> String {
-    let mut text = String::from(match krate.kind {
-        Kind::Plain => PLAIN_HEADER,
-        Kind::Steps => STEPS_HEADER,
-        Kind::Sagas => SAGAS_HEADER,
-    });
+/// Returns the crate's types, steps and sagas. `library` is the crate from which it imports our macros.
+pub(super) fn source(krate: Crate, library: &str) -> String {
+    let mut text = match krate.kind {
+        Kind::Plain => PLAIN_HEADER.to_owned(),
+        Kind::Steps | Kind::Sagas | Kind::States => LIBRARY_HEADER.replace("<library>", library),
+    };
     for index in 0..krate.sagas {
         append_saga(&mut text, krate.kind, index);
     }
@@ -88,20 +91,11 @@ impl Cx { fn key(&self) -> &str { &self.key } }
 fn send(key: &str) -> usize { key.len() }
 ";
 
-const STEPS_HEADER: &str = "\
-//! Generated: steps, called from plain async fns.
-#![allow(dead_code)]
-use saga_core::{Done, Failure, Saga, StepCx, StepError, step};
-use serde::{Deserialize, Serialize};
-#[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
-pub enum GatewayError { #[failure(refused)] #[error(\"refused\")] Refused }
-fn send(key: &str) -> usize { key.len() }
-";
-
-const SAGAS_HEADER: &str = "\
-//! Generated: steps, called from sagas.
-#![allow(dead_code)]
-use saga_core::{Done, Failure, Saga, StepCx, StepError, saga, step};
+/// The header of the crates that use our macros, with `<library>` for the crate that they import them from.
+const LIBRARY_HEADER: &str = "\
+//! Generated: steps, called from sagas or from plain async fns.
+#![allow(dead_code, unused_imports)]
+use <library>::{Done, Failure, Saga, StepCx, StepError, saga, step};
 use serde::{Deserialize, Serialize};
 #[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
 pub enum GatewayError { #[failure(refused)] #[error(\"refused\")] Refused }
@@ -131,12 +125,14 @@ fn append_saga(text: &mut String, kind: Kind, n: usize) {
         let arguments = format!("_cx: {cx}, _{input}, _made: Option<&{output}>");
         add(format!("pub async fn u{step}{n}({arguments}) -> Result<(), GatewayError> {{ Ok(()) }}"));
     }
-    if kind == Kind::Sagas {
-        add("#[saga(version = 1, owner = \"bench\")]".to_owned());
+    match kind {
+        Kind::Plain | Kind::Steps => {}
+        Kind::Sagas => add("#[saga(version = 1, owner = \"bench\")]".to_owned()),
+        Kind::States => add(format!("#[saga(version = 1, owner = \"bench\", state = State{n})]")),
     }
     let (cx, error, outputs) = match kind {
         Kind::Plain => ("&Cx", "GatewayError", "a, b, c"),
-        Kind::Steps | Kind::Sagas => ("&mut Saga", "StepError<GatewayError>", "*a, *b, *c"),
+        Kind::Steps | Kind::Sagas | Kind::States => ("&mut Saga", "StepError<GatewayError>", "*a, *b, *c"),
     };
     add(format!(
         "pub async fn saga{n}(cx: {cx}, input: P{n}) -> Result<String, {error}> {{\n    \

@@ -13,7 +13,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Instant, SystemTime};
 
-/// The cost of one check, in seconds.
+/// The cost of one command, in seconds.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Cost {
     /// Wall-clock time, which includes interference from other processes.
@@ -58,6 +58,11 @@ fn check(workspace: &Workspace, folder: &Path, krate: Crate, offline: bool) -> R
     if offline {
         command.arg("--offline");
     }
+    cost_of(command).map_err(|error| format!("the generated crate {name} does not compile:\n{error}"))
+}
+
+/// Runs cargo, and returns the cost of its process tree. If it fails, the error is the start of its messages.
+pub(super) fn cost_of(mut command: Command) -> Result<Cost> {
     let cpu_before = children_cpu_seconds();
     let started = Instant::now();
     let output = command.output().map_err(|error| format!("cannot start cargo: {error}"))?;
@@ -65,7 +70,7 @@ fn check(workspace: &Workspace, folder: &Path, krate: Crate, offline: bool) -> R
     if !output.status.success() {
         let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
         let first: Vec<&str> = stderr.lines().take(40).collect();
-        return Err(format!("the generated crate {name} does not compile:\n{}", first.join("\n")));
+        return Err(first.join("\n"));
     }
     let cpu = match (cpu_before, children_cpu_seconds()) {
         (Some(before), Some(after)) => after - before,
@@ -97,7 +102,8 @@ fn shuffled(crates: &[Crate]) -> Vec<Crate> {
     order
 }
 
-fn median(mut values: Vec<f64>) -> f64 {
+/// Returns the median of at least one value.
+pub(super) fn median(mut values: Vec<f64>) -> f64 {
     values.sort_by(f64::total_cmp);
     let middle = values.len() / 2;
     if values.len() % 2 == 1 { values[middle] } else { f64::midpoint(values[middle - 1], values[middle]) }

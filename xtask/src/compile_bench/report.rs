@@ -51,7 +51,7 @@ impl fmt::Display for Report {
             writeln!(f, "| {kind} | {small:.2} | {large:.2} | {wall:.2} | {marginal:.1} |")?;
         }
         writeln!(f)?;
-        for (kind, base) in [(Kind::Sagas, Kind::Steps), (Kind::Steps, Kind::Plain)] {
+        for (kind, base) in [(Kind::States, Kind::Sagas), (Kind::Sagas, Kind::Steps), (Kind::Steps, Kind::Plain)] {
             if let Some(row) = self.row(kind)
                 && let Some(base_row) = self.row(base)
             {
