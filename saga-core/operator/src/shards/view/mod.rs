@@ -2,6 +2,7 @@
 
 mod audit;
 mod batches;
+mod fan_out;
 mod operators;
 mod outages;
 mod runs;
@@ -10,6 +11,7 @@ mod schedules;
 mod tests;
 mod warnings;
 
+use self::fan_out::FanOut;
 use super::Shards;
 use saga_model::run::RunId;
 use saga_store::limits::LONGEST_BATCH;
@@ -18,7 +20,6 @@ use std::collections::HashMap;
 use std::fmt;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use tokio::task::JoinSet;
 
 /// The number of runs whose shard is cached: twice the size of the largest batch.
 const CACHE_CAPACITY: usize = 200_000;
@@ -75,20 +76,19 @@ impl ShardedStore {
         request(&*self.shards.values[shard]).await.map_err(|error| self.shard_error(shard, error))
     }
 
-    fn send_to_all<T: Send + 'static>(&self, request: impl Request<T>) -> JoinSet<(usize, Result<T, StoreError>)> {
-        let send = |shard: usize| {
+    fn send_to_all<T: Send + 'static>(&self, request: impl Request<T>) -> FanOut<T> {
+        let mut requests: Vec<StoreFuture<'static, T>> = Vec::new();
+        for shard in self.indices() {
             let view = self.clone();
             let request = request.clone();
-            async move { (shard, view.read(shard, request).await) }
-        };
-        self.indices().map(send).collect()
+            requests.push(Box::pin(async move { view.read(shard, request).await }));
+        }
+        FanOut::spawn(requests)
     }
 
     /// Returns the result of each shard, in table order.
     async fn each<T: Send + 'static>(&self, request: impl Request<T>) -> Vec<Result<T, StoreError>> {
-        let mut results = self.send_to_all(request).join_all().await;
-        results.sort_by_key(|(shard, _)| *shard);
-        results.into_iter().map(|(_, result)| result).collect()
+        self.send_to_all(request).join_all().await
     }
 
     /// Returns the responses of all shards in table order, or the first error.
@@ -115,12 +115,11 @@ impl ShardedStore {
     async fn any<T: Send + 'static>(&self, request: impl Request<Option<T>>) -> Result<Option<(usize, T)>, StoreError> {
         let mut pending = self.send_to_all(request);
         let mut failure = None;
-        while let Some(result) = pending.join_next().await {
+        while let Some(result) = pending.next().await {
             match result {
-                Ok((shard, Ok(Some(found)))) => return Ok(Some((shard, found))),
-                Ok((_, Ok(None))) => {}
-                Ok((_, Err(error))) => failure = Some(error),
-                Err(error) => failure = Some(StoreError::Unavailable(error.to_string())),
+                Ok((shard, Some(found))) => return Ok(Some((shard, found))),
+                Ok((_, None)) => {}
+                Err(error) => failure = Some(error),
             }
         }
         failure.map_or(Ok(None), Err)
