@@ -83,6 +83,13 @@ struct Member<'a> {
     lent: OnceLock<Box<dyn Any + Send + Sync>>,
 }
 
+impl Member<'_> {
+    /// Keeps the value unless one is kept already, and returns the kept one. Not generic, so it is compiled only once.
+    fn keep(&self, value: Box<dyn Any + Send + Sync>) -> &(dyn Any + Send + Sync) {
+        &**self.lent.get_or_init(|| value)
+    }
+}
+
 struct Members<'a>(Vec<Member<'a>>);
 
 impl<'de> Deserialize<'de> for Members<'de> {
@@ -235,7 +242,7 @@ impl<'a> InputReader<'a> {
 
     /// Keeps a deserialized input for as long as the reader, and returns a reference to it.
     pub(super) fn lend<T: Send + Sync + 'static>(&self, name: &'static str, value: T) -> Result<&T, DecodeError> {
-        let lent = self.member(name)?.lent.get_or_init(|| Box::new(value));
+        let lent = self.member(name)?.keep(Box::new(value));
         // Each parameter has its own name and a single type, so the downcast cannot fail.
         lent.downcast_ref().ok_or(DecodeError::Missing(name))
     }

@@ -1,7 +1,7 @@
 //! The type-erased steps that an engine can run.
 
 pub use super::step::AttemptResult;
-use super::step::{AttemptEnd, Operation};
+use super::step::{AttemptEnd, Operation, OperationFuture};
 use super::{Attempt, AttemptCx, DecodeError, EnvironmentOf, FindsEnvironment, Identity, InputReader, Step, StepCx};
 use saga_model::contract::{Class, Idempotency, StepContract};
 use saga_model::decide::Outcome;
@@ -241,35 +241,61 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
     }
 
     fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture {
-        let is_lookup = phase == Phase::Check || self.contract().is_read_only();
-        // An undo declares no idempotency, and is retried under its key.
-        let idempotency = if phase == Phase::Undo { Idempotency::ByKey } else { S::CONTRACT.idempotency };
-        let checkpoint_type = S::EXTRAS.and_then(|extras| extras.checkpoint);
-        let cx = StepCx::new(self.0.clone(), cx)
-            .for_lookup(is_lookup)
-            .with_idempotency(idempotency)
-            .with_checkpoints(checkpoint_type, phase == Phase::Forward);
+        let contract = self.contract();
+        let cx = context_for(phase, StepCx::new(self.0.clone(), cx), contract, S::EXTRAS);
         Box::pin(async move {
             let inputs = InputReader::new(cx.run(), &input.inputs, &input.evidence)?;
-            let made = if phase == Phase::Undo { input.made.as_ref().map(Payload::read::<S::Output>) } else { None };
-            let made = made.transpose().map_err(|source| DecodeError::Input { name: "the recorded output", source })?;
+            let made = output_to_undo::<S::Output>(phase, &input)?;
             let act = match phase {
                 Phase::Forward => Operation::Run(&cx),
                 Phase::Check => Operation::Check(&cx),
                 Phase::Undo => Operation::Undo(&cx, made.as_ref()),
             };
-            let Some(attempt) = Attempt::<S>::prepared(&inputs, act)? else { return Ok(missing(phase).into()) };
-            let mut result = attempt.await?;
-            // The outcome of a transactional step is that of its transaction.
-            if !S::CONTRACT.is_transactional() {
-                let view = cx.view();
-                result.has_seen_write = view.possible_effects() > 0;
-                result.basis = view.requests.basis_of::<S::Error>(result.basis);
-                view.requests.correct(&mut result.outcome, &mut result.author, result.basis, phase, view.forms);
-            }
-            Ok(result)
+            let prepared = Attempt::<S>::prepared(&inputs, act)?;
+            complete::<S::Env, S::Error>(phase, prepared, &cx, contract).await
         })
     }
+}
+
+// The next three functions are not generic over the step, so that steps with the same types share their machine code.
+
+/// Configures the context of an attempt from the step's declaration.
+fn context_for<Env>(
+    phase: Phase,
+    cx: StepCx<Env>,
+    contract: &StepContract,
+    extras: Option<super::Extras>,
+) -> StepCx<Env> {
+    let is_lookup = phase == Phase::Check || contract.is_read_only();
+    // An undo declares no idempotency, and is retried under its key.
+    let idempotency = if phase == Phase::Undo { Idempotency::ByKey } else { contract.idempotency };
+    let checkpoint_type = extras.and_then(|extras| extras.checkpoint);
+    cx.for_lookup(is_lookup).with_idempotency(idempotency).with_checkpoints(checkpoint_type, phase == Phase::Forward)
+}
+
+/// Returns the step's recorded output if the attempt is an undo.
+fn output_to_undo<T: Journaled>(phase: Phase, input: &AttemptInput) -> Result<Option<T>, DecodeError> {
+    let made = if phase == Phase::Undo { input.made.as_ref().map(Payload::read::<T>) } else { None };
+    made.transpose().map_err(|source| DecodeError::Input { name: "the recorded output", source })
+}
+
+/// Awaits the user's function, and corrects its result by what the engine has seen of its requests.
+async fn complete<Env, Error>(
+    phase: Phase,
+    prepared: OperationFuture<'_>,
+    cx: &StepCx<Env>,
+    contract: &StepContract,
+) -> AttemptEnd {
+    let Some(attempt) = prepared else { return Ok(missing(phase).into()) };
+    let mut result = attempt.await?;
+    // The outcome of a transactional step is that of its transaction.
+    if !contract.is_transactional() {
+        let view = cx.view();
+        result.has_seen_write = view.possible_effects() > 0;
+        result.basis = view.requests.basis_of::<Error>(result.basis);
+        view.requests.correct(&mut result.outcome, &mut result.author, result.basis, phase, view.forms);
+    }
+    Ok(result)
 }
 
 pub(super) fn missing(phase: Phase) -> Outcome {

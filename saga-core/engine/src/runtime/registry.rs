@@ -94,7 +94,7 @@ impl RegisteredSaga {
             raised_timeouts: BTreeMap::new(),
             has_configured_owner: false,
             row: row_of::<S>(),
-            changed_keys: Arc::new(once.iter().map(|step| (*step, Finding::default())).collect()),
+            changed_keys: no_findings(&once),
             unused_outputs: types.unused_outputs(),
             limited: steps.names_with(|extras| extras.limit.is_some()),
             once,
@@ -226,6 +226,12 @@ pub(crate) fn row_of<S: SagaType>() -> DefinitionRow {
         version: S::DEFINITION.version,
         fingerprint: const { S::DEFINITION.fingerprint() },
     }
+}
+
+/// Returns an empty finding for each step. Inside the generic [`RegisteredSaga::of`], building this map would compile a
+/// sort for every saga of a program.
+fn no_findings(steps: &[&'static str]) -> Arc<BTreeMap<&'static str, Finding<RunId>>> {
+    Arc::new(steps.iter().map(|step| (*step, Finding::default())).collect())
 }
 
 fn signal_notes(SignalShape { form, .. }: &SignalShape) -> SignalNotes {
