@@ -1,7 +1,6 @@
 //! Checks of a step: its signature, exactly one reversibility and one idempotency, and consistent properties.
 
 use super::amounts;
-use super::lints::key_flow::Sent;
 use super::lints::key_usage::{self, Key};
 use super::lints::{companions, shortened_keys, transactions, varying};
 use crate::constant::{Condition, Number};
@@ -36,10 +35,9 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
         return amounts::check(step, errors);
     }
     reversibility(step, errors);
-    let sent = step.context.as_ref().map(|context| Sent::by(&step.item.body, context, name)).unwrap_or_default();
-    companions::check(step, &sent, errors);
+    companions::check(step, errors);
     idempotency(step, errors);
-    if let Some((at, warning)) = shortened_keys::in_step(step, &sent) {
+    if let Some((at, warning)) = shortened_keys::in_step(step) {
         errors.warn(at, warning);
     }
     amounts::check(step, errors);

@@ -3,21 +3,11 @@
 use crate::source::{File, TEST_FILE};
 use std::rc::Rc;
 
-/// The other items in the file of each step.
-const ITEMS: &str = "
-    const SHORT: KeyForm = KeyForm::Short;
-    pub const LONG: typed_sagas::KeyForm = typed_sagas::KeyForm::Long;
-    const ALIAS: KeyForm = SHORT;
-    const SEPA: usize = 35;
-    mod a { const TWICE: KeyForm = KeyForm::Short; }
-    mod b { const TWICE: KeyForm = KeyForm::Long; }
-";
-
 fn expansion(properties: &str, body: &str, companion: &str) -> String {
     let step = format!(
         "#[step({properties})] async fn pay(cx: &StepCx<Bank>, id: u64) -> Result<(), No> {{ {body}; Ok(()) }}"
     );
-    TEST_FILE.set(Some(Rc::new(File::new(format!("{ITEMS} {step} {companion}")))));
+    TEST_FILE.set(Some(Rc::new(File::new(format!("{step} {companion}")))));
     let expansion = super::expand(&step).to_string();
     TEST_FILE.set(None);
     expansion
@@ -78,20 +68,16 @@ fn every_form_gets_the_same_verdict() {
         ("send(format!(\"{}{}\", KEY, cx.attempt())).await", "from attempt to"),
         ("match id { 0 => send(KEY).await, _ => send(id).await }", "without the key"),
         ("send(&KEY[..20]).await", "truncated key"),
-        ("send(KEY.get(..20)).await", "truncated key"),
         ("let mut key = KEY.to_owned(); key.truncate(20); send(key).await", "truncated key"),
-        ("let key = KEY.replace(':', \"\"); send(key.chars().take(20).collect()).await", "truncated key"),
-        ("let key = format!(\"o-{}\", KEY); send(key.split_at(20).0).await", "truncated key"),
-        ("send(format!(\"{} {:.20}\", id, KEY)).await", "truncated key"),
-        ("send(format!(\"{:.*}\", 20, KEY)).await", "truncated key"),
-        ("let key = KEY; send(format!(\"{key:.20}\")).await", "truncated key"),
+        ("let key = &KEY[..20]; cx.env().post().header(NAME, key).send().await", "truncated key"),
+        ("send(&format!(\"{:.20}\", KEY)).await", "truncated key"),
+        ("send(format!(\"{:x}\", Sha256::digest(KEY))).await", "hashed key"),
         ("send(&KEY[..]).await", "accepted"),
         ("send(format!(\"{:.2} {}\", id, KEY)).await", "accepted"),
         ("info!(\"{}\", &KEY[..8]); send(KEY).await", "accepted"),
         ("let key = send(KEY).await; note(&key[..8])", "accepted"),
         ("send(Sha256::digest(KEY)).await", "hashed key"),
         ("send(Uuid::new_v5(&SPACE, KEY.as_bytes())).await", "hashed key"),
-        ("let mut hasher = Sha256::new(); hasher.update(KEY); send(hasher.finalize()).await", "hashed key"),
         ("send(KEY, Sha256::digest(KEY)).await", "accepted"),
     ] {
         for key in ["cx.key()", "cx.key_in(KeyForm::Short)", "cx.key_in(FORM)"] {
@@ -103,92 +89,33 @@ fn every_form_gets_the_same_verdict() {
 #[test]
 fn a_truncated_key_is_found_in_a_step_with_a_check() {
     assert_eq!(verdict("not_idempotent, verifiable(check = look)", "send(&cx.key()[..32]).await"), "truncated key");
-    let appended = "let mut k = prefix(); k += cx.key(); send(&k[..32]).await";
-    assert_eq!(verdict("not_idempotent, verifiable(check = look)", appended), "truncated key");
 }
 
 #[test]
-fn truncation_is_found_inside_any_macro() {
-    assert_steps(
-        "truncated key",
-        &[
-            r#"send(json!({"idempotency_key": &cx.key()[..32]})).await"#,
-            r#"let body = json!({"a": [1, {"k": format!("{:.32}", cx.key())}], "b": null}); send(&body).await"#,
-            r#"let key = cx.key(); send(hashmap! { "id" => &key[..32] }).await"#,
-            r#"let key = cx.key(); request!(POST "/pay" with format!("{key:.32}")).await"#,
-            "select! { sent = send(&cx.key()[..32]) => sent, _ = stop() => {} }",
-            "send(vec![&cx.key()[..32]; 2]).await",
-        ],
-    );
+fn a_shortened_key_is_found_in_an_undo_and_a_check() {
+    assert_companions("truncated key", &[("send(cx.key()).await", "find(&cx.effect_key()[..32]).await")]);
+    assert_companions("hashed key", &[("send(cx.key()).await", "find(sha256(cx.effect_key())).await")]);
 }
 
 #[test]
-fn a_part_between_separators_counts_as_truncation() {
-    assert_steps(
-        "truncated key",
-        &[
-            "send(cx.key().split(':').next().unwrap()).await",
-            "send(cx.key().split_once(':').unwrap().0).await",
-            "send(cx.key().rsplit_once(':').unwrap().0).await",
-            "send(cx.key().split_once(':').map_or(cx.key(), |(run, _)| run)).await",
-            "let Some((run, _)) = cx.key().split_once(\":\") else { return Err(No) }; send(run).await",
-            "if let Some(run) = cx.key().splitn(2, ':').next() { send(run).await }",
-            "let parts: Vec<_> = cx.key().split(':').collect(); send(parts[0]).await",
-            "send(cx.key_in(KeyForm::Uuid).split('-').last()).await",
-            "send(&cx.key().chars().take_while(|c| *c != ':').collect::<String>()).await",
-        ],
-    );
+fn a_truncated_key_that_is_not_sent_is_accepted() {
+    let undos = [
+        r#"let tag = &cx.effect_key()[..8]; info!("{tag}"); find(id).await"#,
+        "find(id).await.map_err(|_| No { reference: cx.effect_key()[..8].to_owned() })",
+        "let key = &cx.effect_key()[..8]; for key in names { find(key, id).await?; }",
+        "{ let key = &cx.effect_key()[..8]; } find(key, id).await",
+        "let mut key = cx.effect_key().to_owned(); find(&key).await?; key.truncate(8); note(&key).await",
+        "find(&cx.effect_key()[..8], cx, env).await",
+    ];
+    assert_companions("accepted", &undos.map(|undo| ("send(cx.key()).await", undo)));
 }
 
 #[test]
-fn truncating_a_string_that_contains_the_key_is_found() {
-    assert_steps(
-        "truncated key",
-        &[
-            r#"let k = "o-".to_owned() + cx.key(); send(&k[..32]).await"#,
-            r#"let mut k = String::from("o-"); k.push_str(cx.key()); k.truncate(32); send(&k).await"#,
-            r#"let mut k = String::new(); write!(k, "{}", cx.key()); send(&k[..32]).await"#,
-            r#"let k = ["o", cx.key()].join("-"); send(&k[..32]).await"#,
-            r#"let parts = vec!["o", cx.key()]; send(&parts.concat()[..32]).await"#,
-            r#"let k = cx.key().replacen(':', "", 2); send(&k[..32]).await"#,
-            "let (k, n) = (cx.key(), 32); send(&k[..n]).await",
-            "let k = if id > 0 { cx.key() } else { other() }; send(&k[..32]).await",
-            r#"let mut k = format!("order-{}", cx.key_in(KeyForm::Short)); k.truncate(35); send(&k).await"#,
-        ],
-    );
-}
-
-#[test]
-fn every_kind_of_truncation_is_found() {
-    assert_steps(
-        "truncated key",
-        &[
-            "let mut k = cx.key().to_owned(); while k.len() > 32 { k.pop(); } send(&k).await",
-            r#"let mut k = cx.key().to_owned(); k.replace_range(32.., ""); send(&k).await"#,
-            "let mut k = cx.key().to_owned(); k.drain(32..); send(&k).await",
-            "let mut k = cx.key().to_owned(); k = k[..32].to_owned(); send(&k).await",
-            "let k: String = cx.key().char_indices().take(32).map(|(_, c)| c).collect(); send(&k).await",
-            "let k = cx.key().as_bytes().to_vec().into_iter().take(32).collect(); send(from_utf8(&k)?).await",
-            "let mut k = String::new(); for c in cx.key().chars().take(32) { k.push(c); } send(&k).await",
-            "let k = if cx.key().len() > 40 { &cx.key()[..40] } else { cx.key() }; send(k).await",
-            "let k = cx.key(); send(&k[..k.len().min(40)]).await",
-            "send(cx.key().get(..32).unwrap_or(cx.key())).await",
-            "send(Sha256::digest(&cx.key()[..32])).await",
-            "let mut k = cx.key_in(KeyForm::Uuid); k.truncate(SEPA); send(&k).await",
-            "Request { id: &cx.key()[..32] }.send().await",
-        ],
-    );
-}
-
-#[test]
-fn truncation_is_reported_if_no_whole_key_is_sent() {
-    assert_steps(
-        "truncated key",
-        &[
-            r#"info!("{}", cx.key()); send(&cx.key()[..32]).await"#,
-            r#"send(format!("Order {}", &cx.key()[..8])).await"#,
-        ],
-    );
+fn the_companions_of_a_step_that_may_hash_its_key_are_not_compared_with_it() {
+    let step = "let key = cx.key(); key.hash(&mut hasher); send(hasher.finish()).await";
+    let undo = "async fn refund(cx: &UndoCx<Bank>) -> Result<(), No> { find(hashed(cx.effect_key())).await }";
+    let properties = "compensable(undo = refund), idempotent(key), allow(hashed_key)";
+    assert_eq!(verdict_in(&expansion(properties, step, undo)), "accepted");
 }
 
 #[test]
@@ -238,7 +165,6 @@ fn other_values_may_be_truncated() {
             r#"let body = json!({"key": cx.key()}); send(&body["key"]).await"#,
         ],
     );
-    assert_steps("truncated key", &["let key = cx.key(); for key in 0..1 {} send(&key[..3]).await"]);
 }
 
 #[test]
@@ -276,25 +202,6 @@ fn a_signature_beside_the_key_is_accepted() {
 }
 
 #[test]
-fn mixed_forms_are_found() {
-    assert_companions(
-        "another form",
-        &[
-            ("send(&cx.key_in(SHORT)).await", "find(cx.effect_key()).await"),
-            ("send(&cx.key_in(ALIAS)).await", "find(cx.effect_key_in(LONG)).await"),
-            ("send(cx.key()).await", "find(cx.effect_key_in(SHORT)).await"),
-            ("let form = KeyForm::Uuid; send(&cx.key_in(form)).await", "find(cx.effect_key()).await"),
-            ("send(&cx.key_in(KeyForm::Short)).await", r#"find(&format!("/pay/{}", cx.effect_key())).await"#),
-            ("send(&cx.key_in(SHORT)).await", r#"let key = cx.effect_key(); find(id, &format!("/pay/{key}")).await"#),
-            (r#"send(json!({"k": cx.key_in(KeyForm::Short)})).await"#, "find(cx.effect_key()).await"),
-            ("use KeyForm::*; send(&cx.key_in(Short)).await", "use KeyForm::*; find(&cx.effect_key_in(Uuid)).await"),
-            (r#"info!("{}", cx.key()); send(cx.key_in(SHORT)).await"#, "find(cx.effect_key()).await"),
-            ("send(cx.key_in(SHORT)).await", "list().await.any(|paid| paid.reference == cx.effect_key())"),
-        ],
-    );
-}
-
-#[test]
 fn forms_that_may_agree_are_accepted() {
     assert_companions(
         "accepted",
@@ -311,16 +218,6 @@ fn forms_that_may_agree_are_accepted() {
             ("use other::FORM; send(cx.key_in(FORM)).await", "find(cx.effect_key()).await"),
         ],
     );
-}
-
-#[test]
-fn an_unresolved_form_constant_is_compared_by_rustc() {
-    for constant in ["FORM", "bank::SHORT", "TWICE"] {
-        let expansion = with_undo(&format!("send(cx.key_in({constant})).await"), "find(cx.effect_key()).await");
-        let expansion = expansion.replace(' ', "");
-        let condition = format!("(!::core::matches!({constant},::saga_core::KeyForm::Long))");
-        assert!(expansion.contains(&condition), "{constant}");
-    }
 }
 
 #[test]

@@ -1,26 +1,21 @@
 //! Lints for the companions of a step: its undo and its check. They apply only to functions in the same file as the
 //! step.
-//!
-//! A key's *form* is its `KeyForm`. A companion finds the step's effect by `effect_key`, so it must ask for the form
-//! that the step has sent.
 
-use super::key_flow::{Form, Origin, Sent};
 use super::key_usage::{self, Key};
 use super::{shortened_keys, transactions};
 use crate::errors::Errors;
-use crate::lint::Warning;
+use crate::lint::{Lint, Warning};
 use crate::messages;
 use crate::model::{StepModel, arguments, names};
 use crate::source;
-use crate::syntax::{Nodes, as_ident, as_path, is_call_of, last_ident, mentions, mentions_any, typed_inputs};
-use proc_macro2::TokenStream;
-use quote::{ToTokens, quote};
+use crate::syntax::{Nodes, as_ident, as_path, is_call_of, last_ident, mentions, typed_inputs};
+use quote::ToTokens;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprAwait, FnArg, Ident, ItemFn, Local, Pat, Path, Stmt, Type};
 
 /// Warns about a missing `.await`, and about a companion that identifies the wrong effect or causes one itself.
-pub(in crate::check) fn check(step: &StepModel, sent: &Sent, errors: &mut Errors) {
+pub(in crate::check) fn check(step: &StepModel, errors: &mut Errors) {
     let Ok(body) = syn::parse2::<Block>(step.item.body.clone()) else { return };
     if let Some(context) = &step.context
         && let Some(unawaited) = Calls::of(&body).unawaited(context, &[])
@@ -29,9 +24,9 @@ pub(in crate::check) fn check(step: &StepModel, sent: &Sent, errors: &mut Errors
     }
     for (group, property, role) in [("compensable", "undo", Role::Undo), ("verifiable", "check", Role::Check)] {
         if let Some(path) = step.settings.inside(group).and_then(|inside| inside.path(property))
-            && let Some(companion) = Companion::of(path, step, role)
+            && let Some(companion) = Companion::of(path, role)
         {
-            companion.report(path, step, &body, sent, errors);
+            companion.report(path, step, &body, errors);
         }
     }
 }
@@ -50,13 +45,12 @@ struct Companion {
     context: Ident,
     /// Whether it takes a `StepCx`. In an undo, `StepCx::key` returns the undo's own key, not the step's.
     takes_step_cx: bool,
-    sent: Sent,
     /// The source of its body, without spaces.
     text: String,
 }
 
 impl Companion {
-    fn of(path: &Path, step: &StepModel, role: Role) -> Option<Companion> {
+    fn of(path: &Path, role: Role) -> Option<Companion> {
         let name = path.get_ident()?;
         let file = source::around(name)?;
         let function = file.function(name, "Cx")?;
@@ -66,35 +60,30 @@ impl Companion {
         let (Type::Reference(borrowed), Pat::Ident(context)) = (&*first.ty, &*first.pat) else { return None };
         let context = context.ident.clone();
         let takes_step_cx = arguments(&borrowed.elem, "StepCx").is_some();
-        let body = function.block.to_token_stream();
-        let sent = Sent::by(&body, &context, &step.item.signature.ident);
-        let text = body.to_string().replace(' ', "");
-        Some(Companion { role, function, line, context, takes_step_cx, sent, text })
+        let text = function.block.to_token_stream().to_string().replace(' ', "");
+        Some(Companion { role, function, line, context, takes_step_cx, text })
     }
 
     fn is_undo(&self) -> bool {
         matches!(self.role, Role::Undo)
     }
 
-    /// Reports the problems of this companion at `path`, which names it in the step's attribute. `body` and `sent` are
-    /// those of the step.
-    fn report(&self, path: &Path, step: &StepModel, body: &Block, sent: &Sent, errors: &mut Errors) {
+    /// Reports the problems of this companion at `path`, which names it in the step's attribute. `body` is that of the
+    /// step.
+    fn report(&self, path: &Path, step: &StepModel, body: &Block, errors: &mut Errors) {
         if self.is_undo()
             && let Some(input) = self.input_in_place_of_output(step)
         {
             errors.at(path, messages::input_in_place_of_output(&self.function.sig.ident, input));
         }
-        let forms = Forms::compare(step, sent, &self.forms());
-        let defined = format!("`{}` is defined", self.function.sig.ident);
-        if let Some(warning) = self.first_warning(step, body, sent, &forms) {
+        if let Some(warning) = self.first_warning(step, body, errors.is_allowed(Lint::HashedKey)) {
+            let defined = format!("`{}` is defined", self.function.sig.ident);
             errors.warn(path.span(), warning.with_line(&defined, self.line));
-        } else if let Forms::DifferIf(condition) = forms {
-            errors.warn_if(path.span(), &condition, messages::KEY_FORMS_DIFFER.with_line(&defined, self.line));
         }
     }
 
-    /// Returns the first warning that applies to this companion. `body` and `sent` are those of the step.
-    fn first_warning(&self, step: &StepModel, body: &Block, sent: &Sent, forms: &Forms) -> Option<Warning> {
+    /// Returns the first warning that applies to this companion. `body` is that of the step.
+    fn first_warning(&self, step: &StepModel, body: &Block, may_hash_key: bool) -> Option<Warning> {
         let step_calls = Calls::of(body);
         let calls = Calls::of(&self.function.block);
         if let Some(unawaited) = calls.unawaited(&self.context, &step_calls.awaited) {
@@ -107,11 +96,12 @@ impl Companion {
         if !self.is_undo() && repeats_the_step() {
             return Some(messages::CHECK_THAT_SENDS);
         }
-        if let Some(warning) = self.sent_key_warning(forms) {
+        if let Some(warning) = self.sent_key_warning() {
             return Some(warning);
         }
-        // The remaining warnings apply only if nothing but the key can identify the effect.
-        if self.uses_other_parameters() {
+        // The remaining warnings apply only if nothing but the key can identify the effect, and they do not follow a
+        // key through a hash.
+        if self.uses_other_parameters() || may_hash_key {
             return None;
         }
         let uses_only_its_own_key = self.takes_step_cx && self.uses_key("key") && !self.uses_key("effect_key");
@@ -119,7 +109,7 @@ impl Companion {
             return Some(messages::UNDO_WITH_ITS_OWN_KEY);
         }
         if self.uses_key("effect_key") && step.transaction.is_none() {
-            return self.effect_key_warning(step, body, sent, &step_calls);
+            return self.effect_key_warning(step, body, &step_calls);
         }
         None
     }
@@ -150,33 +140,26 @@ impl Companion {
         None
     }
 
-    /// Warns if the companion sends the wrong key, a shortened key, or a form that the step does not send.
-    fn sent_key_warning(&self, forms: &Forms) -> Option<Warning> {
+    /// Warns if the companion sends the wrong key or a shortened key.
+    fn sent_key_warning(&self) -> Option<Warning> {
         if self.is_undo() && self.sends_the_key_of_the_step() {
             let method = if self.takes_step_cx { "key" } else { "undo_key" };
             let names_a_form = self.text.contains(".effect_key_in(");
             let call = if names_a_form { format!("{method}_in(..)") } else { format!("{method}()") };
             return Some(messages::undo_with_the_key_of_the_step(&call));
         }
-        let has_other_id = self.uses_other_parameters();
-        if let Some((_, warning)) = shortened_keys::find(&self.sent, |key| !has_other_id || !key.may_describe()) {
-            return Some(warning);
-        }
-        if matches!(forms, Forms::Differ) {
-            return Some(messages::KEY_FORMS_DIFFER);
-        }
-        None
+        shortened_keys::find(&self.function.block, &self.context, true).map(|(_, warning)| warning)
     }
 
     /// Warns if the companion looks up the effect by `effect_key`, but the step has altered its key or not sent it.
-    /// `body` and `sent` are those of the step.
-    fn effect_key_warning(&self, step: &StepModel, body: &Block, sent: &Sent, step_calls: &Calls) -> Option<Warning> {
+    /// `body` is that of the step.
+    fn effect_key_warning(&self, step: &StepModel, body: &Block, step_calls: &Calls) -> Option<Warning> {
         let context = step.context.as_ref()?;
         let uses_whole_key = key_usage::is_sent_unchanged(&self.function.block, &self.context);
         let sends_whole_key = key_usage::is_sent_unchanged(body, context) || key_usage::is_parsed(body, context);
         match key_usage::analyse(&step.item.body, context) {
             // The step already gets a warning for its shortened key.
-            _ if shortened_keys::in_step(step, sent).is_some() => None,
+            _ if shortened_keys::in_step(step).is_some() => None,
             Key::Sent if uses_whole_key && !sends_whole_key => Some(messages::KEY_IN_ANOTHER_FORM),
             Key::NotSent | Key::Discarded(_) if !step_calls.awaited.is_empty() && !step.sends_its_key() => {
                 Some(messages::KEY_THAT_WAS_NOT_SENT)
@@ -216,61 +199,10 @@ impl Companion {
         let key = format!("{}.effect_key", self.context).to_lowercase();
         text.contains(&format!("idempotency-key\",{key}"))
     }
-
-    /// Returns the key forms by which the companion identifies the effect. A key that may be a description counts
-    /// only if no other parameter identifies the effect.
-    fn forms(&self) -> Vec<&Form> {
-        let keys = self.sent.whole().filter(|key| key.origin != Origin::Own);
-        keys.filter(|key| !key.may_describe() || !self.uses_other_parameters()).map(|key| &key.form).collect()
-    }
 }
 
 fn is_mutable_reference(ty: &Type) -> bool {
     matches!(ty, Type::Reference(borrowed) if borrowed.mutability.is_some())
-}
-
-/// The result of comparing the key forms that a companion uses with those that its step sends.
-enum Forms {
-    MayAgree,
-    Differ,
-    /// They differ if this constant expression is true.
-    DifferIf(TokenStream),
-}
-
-impl Forms {
-    /// Compares `expected` with every form that the step sends, even as metadata, because the remote service may also
-    /// look up an effect by its metadata.
-    fn compare(step: &StepModel, sent: &Sent, expected: &[&Form]) -> Forms {
-        let variants = expected.iter().map(|form| match form {
-            Form::Long => Some(quote!(Long)),
-            Form::Short => Some(quote!(Short)),
-            Form::Uuid => Some(quote!(Uuid)),
-            Form::Constant(_) | Form::Unknown => None,
-        });
-        let Some(variants) = variants.collect::<Option<Vec<_>>>() else { return Forms::MayAgree };
-        if expected.is_empty() || sent.whole().next().is_none() {
-            return Forms::MayAgree;
-        }
-        let krate = &step.krate;
-        let mut conditions = Vec::new();
-        for form in sent.whole().map(|key| &key.form) {
-            match form {
-                Form::Constant(path) if is_visible_outside(step, path) => {
-                    conditions.push(quote!(!::core::matches!(#path, #(#krate::KeyForm::#variants)|*)));
-                }
-                Form::Long | Form::Short | Form::Uuid if !expected.contains(&form) => {}
-                _ => return Forms::MayAgree,
-            }
-        }
-        if conditions.is_empty() { Forms::Differ } else { Forms::DifferIf(quote!(#(#conditions)&&*)) }
-    }
-}
-
-/// Returns whether a path in the body of a step certainly resolves to the same constant outside the body.
-fn is_visible_outside(step: &StepModel, path: &Path) -> bool {
-    let declares =
-        mentions_any(step.item.body.clone(), &["cfg", "const", "enum", "impl", "mod", "static", "type", "use"]);
-    !declares && !step.inputs.iter().any(|input| path.is_ident(&input.name))
 }
 
 /// Returns whether each statement awaits something or only wraps a value in `Ok`. Any other may be the step's effect.

@@ -8,7 +8,6 @@ pub(super) mod companions;
 mod discarded;
 mod dropped_replies;
 mod flow;
-pub(super) mod key_flow;
 pub(super) mod key_usage;
 mod polling;
 mod related;

@@ -64,11 +64,6 @@ pub(crate) const KEY_HASHED: Warning = HashedKey.message(
      help: send `cx.key_in(KeyForm::Short)` (32 characters) or `cx.key_in(KeyForm::Uuid)`\n\
      help: switch only after all runs that sent the hash have ended",
 );
-pub(crate) const KEY_FORMS_DIFFER: Warning = MisusedKey.message(
-    "the key in this function will not find the effect\n\
-     note: the step sends its key in another form\n\
-     help: use the same `KeyForm` in `key_in` and `effect_key_in`",
-);
 pub(crate) const KEY_ON_ONE_PATH: Warning = MisusedKey.message(
     "this path sends its request without the key\n\
      note: the remote service cannot drop duplicates of it\n\
