@@ -295,7 +295,7 @@ pub use saga_macros::typed_step as step;
 /// | `version = 1` | required. Runs keep the version with which they started, so a changed body needs a new version |
 /// | `owner = ".."` | required. The person or team that decides this saga's reviews |
 /// | `deadline = "7d"` | if this time passes before the pivot, forward work stops and the run is undone. By default there is no deadline |
-/// | `keeps(charge)`, `keeps(charge if ship)` | the `provisional` steps whose effects may remain, always or only together with that of another step. In an endless saga, also the other steps and children whose effects become permanent when the next turn starts |
+/// | `keeps(charge)`, `keeps(charge if ship)` | the `provisional` steps whose effects may remain, always or only together with that of another step, of which one is enough for all items. In an endless saga, also the other steps and children whose effects become permanent when the next turn starts |
 /// | `after_undo = \|reason, error\| other(input, reason, error)` | a saga to start when a run has been undone. Its arguments may use this saga's inputs, the [`UndoReason`](crate::UndoReason), and the body's error as an `Option`. The closure may omit `error` |
 /// | `parts(pay)` | the [parts](macro@part) that the body calls |
 /// | `labels(customer: String = order.customer)` | values from the inputs by which runs can be filtered; see [`Label`](crate::Label) |

@@ -37,6 +37,7 @@ pub mod failures_in_ok;
 pub mod handled_effects;
 pub mod if_let_on_a_step;
 pub mod inference;
+pub mod kept_for_each_item;
 pub mod labelled_blocks;
 pub mod largest;
 mod let_else;

@@ -3,6 +3,7 @@
 pub mod containers;
 pub mod duplicates;
 pub mod guards;
+pub mod items;
 pub mod leftovers;
 pub mod once;
 pub mod once_lifetime;

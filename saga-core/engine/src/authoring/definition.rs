@@ -166,6 +166,7 @@ conditions! {
     shares_a_signal();
     may_lose_a_signal();
     never_answers();
+    ignores_refusal_for_an_item();
 }
 
 // These are separate functions because the compiler evaluates all of a function's constants before running it.

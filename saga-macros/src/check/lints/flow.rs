@@ -13,7 +13,7 @@ use crate::messages;
 use crate::model::{Fork, Graph, GraphNode, Kind, NextInput, Returned, SagaModel, Site};
 use crate::syntax::place_of;
 use proc_macro2::{Span, TokenStream};
-use quote::quote;
+use quote::{ToTokens, quote};
 use syn::Ident;
 use syn::spanned::Spanned;
 
@@ -84,6 +84,7 @@ fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit
     if !saga.is_part && !saga.settings.has("deadline") {
         compounds_that_keep_waiting(graph, emit);
     }
+    keeps_conditions(saga, emit);
     let body = BodyFacts::of(saga, checks_replies);
     for (index, node) in graph.nodes.iter().enumerate() {
         match &node.kind {
@@ -100,6 +101,20 @@ fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit
             }
             _ => {}
         }
+    }
+}
+
+/// Emits a condition for each `a if b` in `keeps(..)`.
+fn keeps_conditions(saga: &SagaModel, emit: Emit<'_>) {
+    // The generated list has an entry for each alternative of a condition, and one for a step without a condition.
+    let mut entry = 0;
+    for keep in saga.settings.keeps("keeps").into_iter().flatten() {
+        for (alternative, condition) in keep.conditions.iter().enumerate() {
+            let index = entry + alternative;
+            let warning = messages::kept_for_another_item(&keep.step, condition);
+            emit(&condition.to_token_stream(), quote!(ignores_refusal_for_an_item(#index)), &warning);
+        }
+        entry += keep.conditions.len().max(1);
     }
 }
 

@@ -139,3 +139,16 @@ pub(crate) fn stale_since(version: &str) -> Warning {
          help: write `since(cx, {version})`"
     ))
 }
+
+pub(crate) fn kept_for_another_item(step: &syn::Path, condition: &syn::Path) -> Warning {
+    let step = written(step);
+    let condition = written(condition);
+    EffectLeftBehind.formatted(format!(
+        "an item keeps its `{step}` although its `{condition}` is refused\n\
+         note: a loop or fan-out calls both, and one `{condition}` satisfies `keeps` for all items\n\
+         help: if `{condition}` is a step, declare it `retriable`, so that a person decides about a refusal\n\
+         help: if the saga has no irreversible effect yet, undo the item's `{step}` after the refusal\n\
+         help: to have each item checked, remove this from `keeps`, declare `{step}` `provisional`, and let a later \
+         step take `Done<{step}>`"
+    ))
+}

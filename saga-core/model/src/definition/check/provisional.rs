@@ -16,7 +16,7 @@ use crate::definition::const_str::{Text, same_text};
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 
 /// The most calls that are checked for one part or one effect, to stay within the budget of constant evaluation.
-const MAX_CALLS: u32 = 8;
+pub(super) const MAX_CALLS: u32 = 8;
 
 /// The way in which a body succeeds with a provisional effect.
 #[derive(Clone, Copy)]
@@ -78,13 +78,13 @@ impl Checked {
         !keeps.is_empty()
     }
 
-    const fn calls_named(&self, name: &str) -> NodeSet {
+    pub(super) const fn calls_named(&self, name: &str) -> NodeSet {
         nodes_where!(self.definition, kind @ (NodeKind::Step(contract) | NodeKind::Child { contract, .. })
             if same_text(contract.name, name) && !kind.is_detached())
     }
 
     /// Returns the calls after which `keeps(..)` allows the step's effects, or `None` if it always allows them.
-    const fn conditions(&self, step: &str) -> Option<NodeSet> {
+    pub(super) const fn conditions(&self, step: &str) -> Option<NodeSet> {
         let mut calls = NodeSet::NONE;
         let mut keeps = self.keeps;
         while let [keep, others @ ..] = keeps {
@@ -222,7 +222,7 @@ impl Checked {
         without_call.meets(nodes_where!(definition, Return(Returned::Ok)))
     }
 
-    const fn after_refusal(&self, node: usize) -> NodeSet {
+    pub(super) const fn after_refusal(&self, node: usize) -> NodeSet {
         if self.definition.nodes[node].kind.can_be_refused() {
             self.definition.successors(node, Follow::Refused)
         } else {

@@ -5,6 +5,7 @@
 //! nodes of that part.
 
 mod failures;
+mod items;
 mod summary;
 mod turns;
 mod waits;
