@@ -234,10 +234,7 @@ impl SagaModel {
         };
         let walked = Walk::body(context, &body, errors);
         // Report the walk's findings.
-        let steps = walked.graph.paths.iter().filter(|path| !parts.contains(path)).filter_map(Path::get_ident);
-        for name in crate::source::plain_functions(&self.item, steps) {
-            errors.warn(name.span(), messages::plain_function(name));
-        }
+        warn_of_shadowed_steps(&self.item, walked.precise.as_ref().unwrap_or(&walked.graph), errors);
         if walked.inline_errors.insert_into(&mut body, errors) || was_hoisted {
             self.item.body = body.to_token_stream();
         }
@@ -302,4 +299,15 @@ fn handle(argument: &FnArg) -> Option<Ident> {
     parameters::arguments(&reference.elem, "Saga").filter(|arguments| arguments.is_empty())?;
     reference.mutability?;
     if let Pat::Ident(name) = &*typed.pat { Some(name.ident.clone()) } else { None }
+}
+
+/// Warns of each awaited plain function that has the name of a step. Any other is rejected, because it is not a step.
+fn warn_of_shadowed_steps(item: &FunctionItem, graph: &Graph, errors: &mut Errors) {
+    let name_of = |site: &super::Site| graph.paths[site.path].get_ident();
+    let calls = || graph.sites().filter(|(_, site)| !site.is_part);
+    for name in crate::source::plain_functions(item, graph.paths.iter().filter_map(Path::get_ident)) {
+        if let Some((node, _)) = calls().find(|(_, site)| name_of(site) == Some(name)) {
+            errors.warn_of_flow(name.span(), &quote!(__ORDER.is_journaled(#node)), &messages::plain_function(name));
+        }
+    }
 }

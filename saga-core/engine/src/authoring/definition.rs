@@ -136,6 +136,11 @@ impl Order {
             checked.signal_apart_from(index, others);
         }
     }
+
+    /// Returns whether the name that is awaited at node `index` is that of a step or a built-in call.
+    pub const fn is_journaled(self, index: usize) -> bool {
+        matches!(self, Order(Some(checked), _) if checked.is_journaled(index))
+    }
 }
 
 /// Generates one method for each compile-time warning, which asks [`Checked`] whether the warning applies to a node.

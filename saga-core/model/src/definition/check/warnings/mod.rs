@@ -12,6 +12,7 @@ mod waits;
 
 pub use summary::PartSummary;
 
+use crate::definition::NodeKind;
 use crate::definition::check::Checked;
 use crate::definition::node_set::{NodeSet, nodes_where};
 
@@ -20,6 +21,11 @@ impl Checked {
     /// Returns whether there is no error. Warnings are suppressed if there is one.
     pub const fn may_warn(&self) -> bool {
         !self.is_incomplete && self.violating.or(self.open_turns).is_empty()
+    }
+
+    /// Returns whether the name that is awaited at `index` is that of a step or a built-in call.
+    pub const fn is_journaled(&self, index: usize) -> bool {
+        !matches!(self.definition.nodes[self.node_range(index).0].kind, NodeKind::NotJournaled(_))
     }
 
     /// Returns whether the call, part or fork at `index` has an effect that no undo removes.
