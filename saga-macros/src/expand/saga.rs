@@ -542,11 +542,15 @@ fn kept_names(saga: &SagaModel) -> impl Iterator<Item = TokenStream> {
 /// Asserts that no two signal types have the same name. Different spellings can be assumed to be different types,
 /// because their `Awaits` impls would otherwise conflict.
 fn distinct_signal_names(graph: &Graph) -> Vec<TokenStream> {
-    let nodes: Vec<usize> = signals(graph).into_iter().map(|(node, _)| node).collect();
+    let (nodes, sites): (Vec<usize>, Vec<&Site>) = signals(graph).into_iter().unzip();
+    let types =
+        Vec::from_iter(sites.iter().flat_map(|site| &site.generics).map(|ty| crate::messages::written(&ty.args)));
     let is_distinct = |position: usize| {
         let node = nodes[position];
         let earlier = &nodes[..position];
-        check(&graph.nodes[node].at, "signal_apart_from", quote!(#node, &[#(#earlier),*]))
+        let (own_type, earlier_types) = (&types[position], &types[..position]);
+        let arguments = quote!(#node, &[#(#earlier),*], &[#own_type, #(#earlier_types),*]);
+        check(&graph.nodes[node].at, "signal_apart_from", arguments)
     };
     (1..nodes.len()).map(is_distinct).collect()
 }

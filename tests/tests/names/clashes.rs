@@ -109,6 +109,25 @@ async fn an_engine_with_a_clash_does_not_start() {
     assert_names(worker(&harness).saga::<eu::payment>().saga::<export>().start().await, PAYMENTS);
 }
 
+#[saga(version = 1, owner = "shop", parts(us::approval))]
+pub async fn approval_abroad(cx: &mut Saga) -> Result<(), PlainFailure> {
+    us::approval(cx).await
+}
+
+#[saga(version = 1, owner = "shop", parts(eu::approval))]
+pub async fn approvals_apart(cx: &mut Saga) -> Result<(), PlainFailure> {
+    eu::approval(cx).await?;
+    Ok(child(cx, approval_abroad()).await?)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_child_keeps_the_signals_of_two_libraries_apart() {
+    let harness = Harness::new();
+    let message = worker(&harness).saga::<two_approvals>().start().await.unwrap_err().to_string();
+    assert!(message.ends_with("if neither is yours, use one of them only in a child saga"), "{message}");
+    worker(&harness).saga_with_children::<approvals_apart>().start().await.unwrap();
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_namesake_is_neither_started_nor_sent() {
     let engine = worker(&Harness::new()).saga::<eu::payment>().start().await.unwrap();

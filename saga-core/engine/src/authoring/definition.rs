@@ -130,10 +130,11 @@ impl Order {
     }
 
     /// Fails the build if the signal at node `index` and a signal at one of `others` share a name but not a type.
+    /// `types` are their types in the source, in that order.
     #[track_caller]
-    pub const fn signal_apart_from(self, index: usize, others: &[usize]) {
+    pub const fn signal_apart_from(self, index: usize, others: &[usize], types: &[&str]) {
         if let Order(Some(checked), _) = self {
-            checked.signal_apart_from(index, others);
+            checked.signal_apart_with_types(index, others, types);
         }
     }
 

@@ -36,9 +36,10 @@ impl Identity {
 /// Two different sagas, steps or signals have one name, so a store could not tell them apart.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error(
-    "the {kind}s `{}` and `{}` are both called `{name}`: give one of them another name with `#[{kind}(name = \"..\")]`",
+    "the {kind}s `{}` and `{}` are both called `{name}`: give one of them another name with `#[{kind}(name = \"..\")]`{}",
     paths[0],
-    paths[1]
+    paths[1],
+    advice_for_libraries(kind)
 )]
 #[non_exhaustive]
 pub struct NameClash {
@@ -48,4 +49,9 @@ pub struct NameClash {
     pub name: &'static str,
     /// Their paths in Rust. Two releases of one crate have the same paths.
     pub paths: [&'static str; 2],
+}
+
+/// An application cannot rename the items of two libraries. A child has names of its own, except for those of sagas.
+fn advice_for_libraries(kind: &str) -> &'static str {
+    if kind == "saga" { "" } else { "; if neither is yours, use one of them only in a child saga" }
 }

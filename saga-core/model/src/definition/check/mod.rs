@@ -232,14 +232,28 @@ impl Checked {
     /// Fails compilation if the signal at node `index` has the same name as a signal at one of the nodes `others`.
     /// Pass only nodes with other signal types. The names must differ, because an inbox identifies signals by name.
     #[track_caller]
-    pub const fn signal_apart_from(&self, index: usize, mut others: &[usize]) {
+    pub const fn signal_apart_from(&self, index: usize, others: &[usize]) {
+        self.signal_apart_with_types(index, others, &[]);
+    }
+
+    /// Like [`Checked::signal_apart_from`], but names both types. `types` has that of `index`, then those of `others`.
+    #[track_caller]
+    #[doc(hidden)]
+    pub const fn signal_apart_with_types(&self, index: usize, others: &[usize], types: &[&str]) {
         let name = self.signal(self.node_range(index).0);
-        while let [other, rest @ ..] = others {
-            if !name.is_empty() && same_text(name, self.signal(self.node_range(*other).0)) {
+        let mut position = 0;
+        while position < others.len() {
+            if !name.is_empty() && same_text(name, self.signal(self.node_range(others[position]).0)) {
+                let text = match types {
+                    [own, of_others @ ..] => {
+                        Text::of(&["the signals `", of_others[position], "` and `", own, "` are both called `"])
+                    }
+                    [] => Text::of(&["another signal of this saga is also called `"]),
+                };
                 let rest = "`\nnote: a message for one could be read as the other\nhelp: rename one with `#[signal(name = \"..\")]`\nhelp: if neither is yours, wait for one in a child saga, or for a newtype of it that derives `Signal`";
-                Text::of(&["another signal of this saga is also called `", name, rest]).report()
+                text.and(&[name, rest]).report()
             }
-            others = rest;
+            position += 1;
         }
     }
 
