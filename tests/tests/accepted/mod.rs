@@ -17,6 +17,7 @@
 )]
 
 pub mod allowed_warnings;
+pub mod alternatives_for_items;
 pub mod approval;
 pub mod best_effort;
 pub mod borrowed_lists;

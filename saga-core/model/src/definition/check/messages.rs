@@ -12,6 +12,7 @@ use crate::definition::notes::{Note, noted};
 use crate::definition::{Lasting, NodeKind};
 
 const OK_UNDOES_NOTHING: &str = "\nnote: a saga that returns `Ok` undoes nothing";
+const RULE_OUT_AN_EMPTY_LIST: &str = "rule out an empty list first with `if items.is_empty() { return Err(..); }`";
 
 impl Checked {
     /// Appends the source line of a node, if `lines` has it.
@@ -286,20 +287,39 @@ impl Checked {
     const fn all_unmet(&self, call: usize, steps: &[StepName], lines: &[u32]) -> Text {
         let mut text = Text::of(&["`", self.definition.name_at(call), "` requires `"]);
         let mut places = Text::of(&[]);
+        let mut is_called_for_items = false;
         let mut rest = steps;
         while let [step, others @ ..] = rest {
             let after_name = if others.is_empty() { "`, but a path to it has none of them" } else { "` or `" };
             text = text.and(&[step.name, after_name]);
             if let Some(first) = self.analysis.layout.find_step(self.definition, call, *step) {
                 places = self.called_at(places, first, lines);
+                is_called_for_items |= self.is_repeated_before(first, call);
             }
             rest = others;
         }
+        let text = text.and(&[places.as_str()]);
+        let text = if is_called_for_items {
+            text.and(&[
+                "\nnote: a loop or fan-out calls none of them if it has no items\nhelp: ",
+                RULE_OUT_AN_EMPTY_LIST,
+            ])
+        } else {
+            text
+        };
         text.and(&[
-            places.as_str(),
-            "\nnote: the check does not follow a `mut` flag that records a success",
             "\nhelp: return an error directly where all of them are skipped, refused or undone",
+            "\nnote: the check does not follow a `mut` flag that records a success",
         ])
+    }
+
+    /// Returns whether `node` is in a loop or a fan-out that ends before `call`.
+    const fn is_repeated_before(&self, node: usize, call: usize) -> bool {
+        let layout = &self.analysis.layout;
+        let fan_out = layout.concurrent_with(node, layout.per_item);
+        let next = self.definition.successors(node, Follow::Possible);
+        let repeats_without_call = self.definition.reach(next, NodeSet::one(call), Follow::Possible).has(node);
+        repeats_without_call || (fan_out.has(node) && !fan_out.has(call))
     }
 
     /// Builds the message for an unmet requirement of the single step `id`.
@@ -356,7 +376,7 @@ impl Checked {
             ),
             Cause::NoItems => (
                 text.and(&["which is not called if there are no items\nnote: it is called for each item"]),
-                "rule out an empty list first with `if items.is_empty() { return Err(..); }`",
+                RULE_OUT_AN_EMPTY_LIST,
             ),
             Cause::RaceLost => (
                 text.and(&["which is undone if its branch loses the race\nnote: it is called"]),
