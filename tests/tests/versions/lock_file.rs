@@ -70,6 +70,17 @@ fn a_guard_must_hold_for_every_caller_and_every_earlier_release() {
 }
 
 #[test]
+fn a_condition_that_is_never_true_is_pointed_out_once() {
+    use library::{forgets_the_version, inserts_a_step};
+    let report = compare(LockFile::saga::<first::order>, LockFile::saga::<forgets_the_version::order>).to_string();
+    assert!(report.contains("`since(cx, 2)` is never true") && report.contains("`#[part(version = 2)]`"), "{report}");
+    let unchanged = LockFile::saga::<forgets_the_version::order>;
+    assert!(compare(unchanged, unchanged).is_empty());
+    let corrected = compare(LockFile::saga::<first::order>, LockFile::saga::<inserts_a_step::order>);
+    assert!(!corrected.is_breaking() && !corrected.to_string().contains("never true"), "{corrected}");
+}
+
+#[test]
 fn an_exported_step_is_locked_without_a_caller() {
     let is_breaking = |new| compare(LockFile::step::<first::hold>, new).is_breaking();
     assert!(!is_breaking(LockFile::step::<library::renames_a_step::place_hold>));

@@ -48,6 +48,10 @@ impl LockReport {
         for (item, snapshot) in code {
             let old = locked.items.iter().find(|entry| entry.item == *item);
             changes.entry(item.clone()).or_default().extend(fragile_keys(old, snapshot));
+            let has_later_version = code.keys().any(|other| is_later_version(other, item));
+            if matches!(item, Item::Saga { .. }) && !has_later_version {
+                changes.entry(item.clone()).or_default().extend(condition_that_is_never_true(old, snapshot));
+            }
         }
         for (item, change) in newly_shared_keys(locked, code) {
             changes.entry(item).or_default().push(change);
@@ -184,6 +188,20 @@ fn fragile_keys(old: Option<&Entry>, new: &Snapshot) -> Vec<Change> {
         }
     }
     changes
+}
+
+/// Points out a new `since` that asks for a later version than the saga has. Only a part without a `version` can have
+/// one. It is compatible, because a part that several sagas share may leave the choice to each of them.
+fn condition_that_is_never_true(old: Option<&Entry>, saga: &Snapshot) -> Option<Change> {
+    let needed = saga.revision.highest_saga_condition()?;
+    let is_known = old.is_some_and(|old| old.revision.highest_saga_condition() == Some(needed));
+    if needed <= saga.version || is_known {
+        return None;
+    }
+    Some(Change::Compatible(format!(
+        "`since(cx, {needed})` is never true, even in new runs: its part has no `version`, so it refers to this saga's. \
+         Declare `#[part(version = {needed})]`, or raise the version of the saga"
+    )))
 }
 
 fn has_object(value: &Value) -> bool {

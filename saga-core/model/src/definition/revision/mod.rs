@@ -82,6 +82,11 @@ impl Revision {
         has_step(&self.calls) && !has_step(&self.calls.resolved(passes))
     }
 
+    /// Returns the highest saga version that a `since` asks for.
+    pub fn highest_saga_condition(&self) -> Option<u32> {
+        self.guards().filter(|guard| guard.part.is_none()).map(|guard| guard.version).max()
+    }
+
     /// Returns the names of the steps.
     pub fn steps(&self) -> BTreeSet<&str> {
         self.calls.iter().filter(|call| matches!(call, Call::Step { .. })).filter_map(Call::name).collect()
