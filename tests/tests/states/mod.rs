@@ -3,6 +3,7 @@
 pub mod actions;
 pub mod lists;
 pub mod reading;
+mod visibility;
 
 use crate::fixtures::{Decision, Refusal};
 use crate::harness::{charge, ship};

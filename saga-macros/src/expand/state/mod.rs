@@ -12,7 +12,7 @@ use crate::model::{Callee, FIXED, STARTING, SagaModel, Variant, Variants, snake_
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{format_ident, quote};
 use syn::ext::IdentExt;
-use syn::{Path, Type};
+use syn::{Path, Type, Visibility};
 
 /// The lints that generated variants can trigger, whatever the user writes.
 const ALLOWED: &str = "#[allow(dead_code, unreachable_pub, non_camel_case_types, clippy::all, clippy::pedantic)]
@@ -73,6 +73,7 @@ impl<'a> StateType<'a> {
         let StateType { saga, name, kind, module, .. } = self;
         let SagaModel { krate, item, .. } = saga;
         let visibility = &item.visibility;
+        let marker_visibility = inside_a_module(visibility);
         let everywhere = &item.attributes.everywhere;
         let allowed = text::code(&saga.settings, ALLOWED);
         let (handles, handle_docs) = self.with_handles();
@@ -113,7 +114,7 @@ impl<'a> StateType<'a> {
             #[doc = #module_doc]
             #[allow(missing_debug_implementations, missing_copy_implementations)]
             #visibility mod #module {
-                #(#[doc = #marker_docs] pub enum #handles {})*
+                #(#[doc = #marker_docs] #marker_visibility enum #handles {})*
             }
         }
     }
@@ -222,7 +223,9 @@ impl<'a> StateType<'a> {
             let Some(signal) = site.generics.as_ref().map(|generics| &generics.args) else { continue };
             if !accepted.contains(&signal) {
                 accepted.push(signal);
-                answered.extend(Some(signal).filter(|_| graph.is_request(site)));
+                if graph.is_request(site) {
+                    answered.push(signal);
+                }
             }
         }
         quote! {
@@ -324,4 +327,20 @@ impl<'a> StateType<'a> {
             }
         }
     }
+}
+
+/// Returns the same visibility for an item of a nested module. A marker names its saga in an associated type, so it
+/// must not be more visible than the saga.
+fn inside_a_module(visibility: &Visibility) -> TokenStream {
+    let scope = match visibility {
+        Visibility::Public(_) => return quote!(pub),
+        Visibility::Inherited => return quote!(pub(super)),
+        Visibility::Restricted(restricted) => &restricted.path,
+    };
+    let mut segments = scope.segments.iter().peekable();
+    if segments.peek().is_some_and(|first| first.ident == "crate") {
+        return quote!(#visibility);
+    }
+    segments.next_if(|first| first.ident == "self");
+    quote!(pub(in super #(::#segments)*))
 }
