@@ -128,11 +128,11 @@ impl Table {
             "\n{line}# {kind} contract\n{line}| property | value |{line}| --- | --- |{line}{}",
             self.0.join(&line)
         );
-        // The table alone must not satisfy the lint `missing_docs`.
+        // The table alone must not satisfy the lint `missing_docs`, so the compiler does not see it without other docs.
         item.attributes.shown.push(if indentation.is_some() {
             parse_quote!(#[doc = #text])
         } else {
-            parse_quote!(#[cfg_attr(doc, doc = #text)])
+            parse_quote!(#[cfg_attr(any(doc, rust_analyzer), doc = #text)])
         });
     }
 }
