@@ -35,7 +35,8 @@ use restored::{
 use saga_core::simulate::{Counterexample, End, Explore, Summary, World, explore};
 use saga_core::{CallNumber, Defaults, KeyForm, RunsOn};
 use sagas::{
-    Decision, approval, held, moved, pair, past_pivot, payment, race, trip, twice, undone, waiting, waiting_payment,
+    Decision, approval, held, moved, pair, past_pivot, payment, race, trip, twice, typed, undone, waiting,
+    waiting_payment,
 };
 use std::process::ExitCode;
 use std::time::Duration;
@@ -51,6 +52,7 @@ const EXPLORATIONS: &[Exploration] = &[
     ("held", || explore(held).environment(World::clone).faults(1).run()),
     ("approval", || explore(approval).environment(World::clone).signal(Decision(true)).run()),
     ("twice", || explore(twice).environment(World::clone).signal(Decision(true)).faults(1).run()),
+    ("typed", || explore(typed).environment(World::clone).signal(Decision(true)).everything().faults(0).run()),
     ("past_pivot", || explore(past_pivot).environment(World::clone).run()),
     ("pair", || explore(pair).environment(World::clone).faults(1).run()),
     ("race", || explore(race).environment(World::clone).faults(1).run()),

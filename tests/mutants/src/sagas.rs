@@ -159,6 +159,14 @@ pub async fn approval(cx: &mut Saga) -> Result<u64, SagaError> {
     Ok(publish(cx, slot).await?.into_inner())
 }
 
+/// Can be signalled and cancelled through the handles of its states.
+#[saga(version = 1, owner = "support", state = TypedState)]
+pub async fn typed(cx: &mut Saga) -> Result<u64, SagaError> {
+    reserve(cx).await?;
+    let _ = signal::<Decision>(cx).within(Duration::from_secs(86_400)).await;
+    Ok(pack(cx).await?.into_inner())
+}
+
 /// Waits twice for the same signal type.
 #[saga(version = 1, owner = "support")]
 pub async fn twice(cx: &mut Saga) -> Result<u64, SagaError> {

@@ -14,6 +14,7 @@ mod long_steps;
 mod long_waits;
 mod recovery;
 mod restores;
+mod states;
 mod unwinds;
 
 /// A fault to inject into the library.
@@ -48,6 +49,7 @@ pub(super) fn all() -> Vec<Mutant> {
         long_steps::MUTANTS,
         http::MUTANTS,
         key_forms::MUTANTS,
+        states::MUTANTS,
     ]
     .concat()
 }

@@ -41,7 +41,8 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<
     if can_cancel {
         events.push(run.event(Kind::StateCancel));
     }
-    if !stale_cancel(run).holds(run) {
+    let has_started_a_call = run.calls.iter().any(|call| !matches!(call, CallState::Value(_)));
+    if has_started_a_call || run.previous_turn.is_some() {
         events.push(run.event(Kind::StaleCancel));
     }
     events

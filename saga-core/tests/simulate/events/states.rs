@@ -49,7 +49,7 @@ pub async fn race(cx: &mut Saga) -> Result<(), PlainFailure> {
             Ok(())
         },
         {
-            signal::<Packed>(cx).within(hours(1)).await;
+            let _ = signal::<Packed>(cx).within(hours(1)).await;
             Ok(())
         }
     )
