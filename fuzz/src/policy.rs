@@ -200,6 +200,7 @@ fn valid_value(bytes: &mut Bytes<'_>, takes: Takes) -> (String, Option<Value>) {
             (format!(" = {}", Literal::string(&text)), Some(Value::Text(text)))
         }
         Takes::Path => (" = a::b::c".to_owned(), None),
+        Takes::TypeName => (" = TripState".to_owned(), None),
         Takes::Function => (if bytes.flag() { " = a::b" } else { " = a::b(c, d)" }.to_owned(), None),
         Takes::Start => (" = |why| a::b(c, why)".to_owned(), None),
         Takes::Labels => ("(a: u64 = b.c, d: String = e)".to_owned(), None),
