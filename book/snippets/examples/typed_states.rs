@@ -9,7 +9,7 @@ pub async fn reserve_seat(_cx: &StepCx) -> Result<u32, PlainFailure> {
     Ok(17)
 }
 
-pub async fn release_seat(_cx: &UndoCx, _seat: typed_sagas::StepOutput<'_, u32>) -> Result<(), PlainFailure> {
+pub async fn release_seat(_cx: &UndoCx) -> Result<(), PlainFailure> {
     Ok(())
 }
 
@@ -70,10 +70,10 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_page_follows_two_trips() -> Result<(), Box<dyn std::error::Error>> {
-        let engine = Engine::builder(Arc::new(typed_sagas::MemoryStore::new()), ()).saga::<trip>().start().await?;
+        let engine = Engine::builder(Arc::new(MemoryStore::new()), ()).saga::<trip>().start().await?;
         for (key, is_approved, expected) in [("a", true, "ticket for seat 17"), ("b", false, "not booked")] {
             let run = engine.start(trip()).key(key).await?;
-            tokio::time::sleep(typed_sagas::time::seconds(1)).await;
+            tokio::time::sleep(seconds(1)).await;
             assert_eq!(describe(&run).await?, "waiting for your manager");
             assert_eq!(to_approve(&engine).await?, [key]);
             decide(&run, is_approved).await?;
