@@ -124,7 +124,8 @@ impl<'a> Variants<'a> {
             edges.filter(|edge| (edge.on == On::Refused) == is_refused).map(|edge| edge.to).collect();
         let mut reached = BTreeSet::new();
         while let Some(node) = pending.pop() {
-            if reached.insert(node) && self.at(node).is_none() {
+            let ends_the_turn = matches!(self.graph.nodes[node].kind, Kind::Again { .. });
+            if reached.insert(node) && self.at(node).is_none() && !ends_the_turn {
                 // No call that a run passes can be refused.
                 let next = self.graph.nodes[node].next.iter().filter(|edge| edge.on != On::Refused);
                 pending.extend(next.map(|edge| edge.to));
