@@ -30,6 +30,7 @@
 //! | `enum TripState` | the result of [`Handle::state`](crate::Handle::state). It has `kind()`, `Debug` and `Serialize` |
 //! | `enum TripStateKind` | the same variants without data, for [`Client::runs_in_state`](crate::Client::runs_in_state). It has `ALL`, `name()`, `Display`, `FromStr`, `Serialize` and `Deserialize` |
 //! | `mod trip_state` | a type for each variant with a handle, so that a function can take an [`At<trip_state::Confirm>`](At) |
+//! | `type TripStateEffects` | exists only for rustdoc, whose page for it shows the undos and the pivot |
 //!
 //! # The variants
 //!

@@ -29,7 +29,7 @@ impl ::saga_core::Step for look {
     }
 }
 #[cfg_attr(
-    doc,
+    any(doc, rust_analyzer),
     doc = "\n\n# Step contract\n\n| property | value |\n| --- | --- |\n| name | `look` |\n| reversibility | `read_only`: the step has no effect |\n| idempotency | `idempotent`: the step may be sent again after an unknown outcome |\n| context | `&StepCx<Gateway>` |\n| result | `Result<bool, Refused>` |"
 )]
 pub fn look<'saga>(cx: &'saga mut ::saga_core::Saga) -> ::saga_core::Call<'saga, look> {
@@ -39,7 +39,7 @@ pub fn look<'saga>(cx: &'saga mut ::saga_core::Saga) -> ::saga_core::Call<'saga,
 #[allow(non_camel_case_types, missing_docs, unreachable_pub)]
 pub enum glance {}
 #[cfg_attr(
-    doc,
+    any(doc, rust_analyzer),
     doc = "\n\n# Saga contract\n\n| property | value |\n| --- | --- |\n| name | `glance` |\n| `version` | `1` |\n| `owner` | `me` |\n| calls | `look` |\n| result | `Result<bool, StepError<Refused>>` |"
 )]
 pub fn glance() -> ::saga_core::Start<glance> {

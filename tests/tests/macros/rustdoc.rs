@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use tempfile::TempDir;
 
 const LIBRARY: &str = r#"
 //! Call [`authorize`] or [`secure`], or start [`payment`].
@@ -30,6 +31,39 @@ pub async fn payment(cx: &mut Saga, account: u64) -> Result<String, PlainFailure
 }
 "#;
 
+const LIBRARY_WITH_STATES: &str = r#"
+#![deny(warnings)]
+use saga_core::{PlainFailure, Saga, StepCx, UndoCx, saga, step};
+
+#[step(compensable(undo = release), idempotent)]
+pub async fn reserve(_cx: &StepCx) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+async fn release(_cx: &UndoCx) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[step(no_undo, idempotent)]
+async fn notify(_cx: &StepCx) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[step(irreversible, idempotent)]
+pub async fn ship(_cx: &StepCx) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+/// Sells.
+#[saga(version = 1, owner = "shop", state = SaleState)]
+pub async fn sale(cx: &mut Saga) -> Result<(), PlainFailure> {
+    reserve(cx).await?;
+    notify(cx).await?;
+    ship(cx).await?;
+    Ok(())
+}
+"#;
+
 fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     std::fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path())
 }
@@ -49,17 +83,43 @@ fn latest_library(folders: &[PathBuf]) -> PathBuf {
     builds.max_by_key(|file| file.metadata().unwrap().modified().unwrap()).unwrap().with_extension("rmeta")
 }
 
-#[test]
-fn each_item_has_one_page_with_its_contract_and_links_resolve() {
+/// Documents a library named `payments`, and returns the folder with the pages.
+fn document(library: &str) -> TempDir {
     let (folder, dependencies) = (tempfile::tempdir().unwrap(), output_folders());
     let source = folder.path().join("payments.rs");
-    std::fs::write(&source, LIBRARY).unwrap();
+    std::fs::write(&source, library).unwrap();
     let mut rustdoc = Command::new("rustdoc");
     rustdoc.arg(source).arg("--edition=2024").arg("-o").arg(folder.path());
     rustdoc.args(dependencies.iter().map(|folder| format!("-Ldependency={}", folder.display())));
     let output =
         rustdoc.arg(format!("--extern=saga_core={}", latest_library(&dependencies).display())).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    folder
+}
+
+fn page_of(folder: &TempDir, page: &str) -> String {
+    std::fs::read_to_string(folder.path().join(format!("payments/{page}.html"))).unwrap()
+}
+
+fn without_tags(html: &str) -> String {
+    html.split('<').map(|piece| piece.split_once('>').map_or(piece, |(_, text)| text)).collect()
+}
+
+#[test]
+fn a_saga_shows_its_transitions_its_undos_and_its_pivot() {
+    let folder = document(LIBRARY_WITH_STATES);
+    let saga = page_of(&folder, "fn.sale");
+    assert!(without_tags(&saga.replace("</td>", " ")).contains("Notify Ship Unwinding"), "{saga}");
+    assert!(saga.contains("href=\"type.SaleStateEffects.html\""), "{saga}");
+    let effects = without_tags(&page_of(&folder, "type.SaleStateEffects"));
+    for field in ["Reserve: HasUndo", "Notify: NoUndo", "Ship: Irreversible"] {
+        assert!(effects.contains(field), "{effects}");
+    }
+}
+
+#[test]
+fn each_item_has_one_page_with_its_contract_and_links_resolve() {
+    let folder = document(LIBRARY);
     for (page, expected) in [
         ("index", &["title=\"fn payments::authorize\"><code>authorize</code></a>"][..]),
         ("fn.authorize", &["<td><code>compensable</code>", "idempotent(key, ttl = 2d)", "max_attempts = 3"]),
@@ -67,7 +127,7 @@ fn each_item_has_one_page_with_its_contract_and_links_resolve() {
         ("fn.secure", &["<td>calls</td><td><code>authorize</code></td>"]),
         ("fn.payment", &["<code>version</code></td><td><code>3</code>", "<code>exclusive</code>"]),
     ] {
-        let html = std::fs::read_to_string(folder.path().join(format!("payments/{page}.html"))).unwrap();
+        let html = page_of(&folder, page);
         assert!(expected.iter().all(|text| html.contains(text)), "{html}");
         assert!(!html.contains("__") && !html.contains("Enums"), "{html}");
     }

@@ -1,8 +1,9 @@
 //! The documentation of a state type: its variants, their transitions, and which of them are undone or irreversible.
 
-use super::StateType;
+use super::{ALLOWED, StateType};
+use crate::expand::text;
 use crate::messages::written;
-use crate::model::{Callee, STARTING, Variant, snake_case};
+use crate::model::{Callee, STARTING, SagaModel, Variant};
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
 
@@ -43,46 +44,38 @@ pub(in crate::expand) fn transitions(state: &StateType<'_>) -> Vec<String> {
     lines.push(String::new());
     lines.push(format!(
         "Until its pivot, a cancel or the deadline also leads to `Unwinding`. A `retriable` step does not fail. Any \
-         open run can come to `InReview`. [The constants of `{name}`]({name}#implementations) show the undos and the \
-         pivot."
+         open run can come to `InReview`. [`{name}Effects`] shows the undos and the pivot."
     ));
     lines
 }
 
-/// Generates constants that tell which variants are undone, and which are irreversible.
+/// Generates a page that tells which variants are undone, and which are irreversible.
 ///
 /// The macro does not see the contracts of the steps, which may be in another crate, so it cannot put them into a doc
-/// comment. But rustdoc evaluates an associated constant, and prints its value.
-pub(super) fn contracts(state: &StateType<'_>) -> TokenStream {
-    let StateType { saga, name, variants, .. } = state;
-    let krate = &saga.krate;
-    let saga = &saga.item.signature.ident;
+/// comment. But on the page of a type alias, rustdoc evaluates the types of the aliased struct's fields.
+pub(super) fn effects(state: &StateType<'_>) -> TokenStream {
+    let StateType { saga: SagaModel { krate, item, .. }, name, variants, support, .. } = state;
+    let saga = &item.signature.ident;
     let map = quote!(<#saga as #krate::state::HasState>::STATE_MAP);
-    let has_contract =
-        |(_, variant): &(usize, &Variant<'_>)| !matches!(variant.callee, Callee::Signal(_) | Callee::Sleep);
-    let with_contracts = || variants.all.iter().enumerate().filter(has_contract);
-    let constants = |suffix: &str, method: TokenStream| {
-        let constants = with_contracts().map(|(index, variant)| {
-            let constant = format_ident!("{}_{suffix}", snake_case(&variant.name).to_uppercase());
-            quote!(pub const #constant: bool = #map.#method(#index);)
-        });
-        TokenStream::from_iter(constants)
-    };
-    let undos = constants("HAS_UNDO", quote!(has_undo));
-    let pivots = constants("IS_IRREVERSIBLE", quote!(is_irreversible));
+    let has_contract = |index: usize| !matches!(variants.all[index].callee, Callee::Signal(_) | Callee::Sleep);
+    let fields = state.calls.iter().filter(|(index, _)| has_contract(*index)).map(|(index, variant)| {
+        let doc = of_call(&variants.all[*index]);
+        let effect = quote!(#support::Effect<{ #map.has_undo(#index) }, { #map.is_irreversible(#index) }>);
+        quote!(#[doc = #doc] pub #variant: <() as #effect>::Shown)
+    });
+    let doc = format!(
+        "The undos and the pivot of [`{saga}`](fn@{saga}). This type exists only in the documentation.\n\n\
+         An unwind undoes each state that shows `HasUndo`. The first `Irreversible` state of a run is its pivot, \
+         after which it can only go forward."
+    );
+    let (alias, aliased) = (format_ident!("{name}Effects"), format_ident!("{name}Contracts"));
+    let (everywhere, visibility) = (&item.attributes.everywhere, &item.visibility);
+    let allowed = text::code(&state.saga.settings, ALLOWED);
     quote! {
-        /// # Undos
-        ///
-        /// Whether an unwind undoes the effect of each state. These constants exist only in the documentation.
-        #[cfg(doc)]
-        #[allow(missing_docs)]
-        impl #name { #undos }
-        /// # Pivot
-        ///
-        /// The first irreversible state is the pivot, from which a run can only go forward. These constants exist only
-        /// in the documentation.
-        #[cfg(doc)]
-        #[allow(missing_docs)]
-        impl #name { #pivots }
+        #(#everywhere)* #[cfg(doc)] #allowed #[allow(non_snake_case)]
+        struct #aliased { #(#fields),* }
+        #(#everywhere)* #[cfg(doc)] #allowed #[allow(private_interfaces)]
+        #[doc = #doc]
+        #visibility type #alias = #aliased;
     }
 }

@@ -39,12 +39,8 @@ impl<'a> StateType<'a> {
     pub(super) fn of(saga: &'a SagaModel) -> Option<StateType<'a>> {
         let name = saga.state_type()?;
         let variants = Variants::of(&saga.graph);
-        // An editor finds the call when it is asked for the definition of a variant.
-        let located = |index: usize| {
-            let variant = &variants.all[index];
-            (index, Ident::new(&variant.name, Span::call_site().located_at(variant.span)))
-        };
-        let calls = (0..variants.all.len()).filter(|index| !variants.is_name_taken(*index)).map(located).collect();
+        let named = |index: usize| (index, Ident::new(&variants.all[index].name, Span::call_site()));
+        let calls = (0..variants.all.len()).filter(|index| !variants.is_name_taken(*index)).map(named).collect();
         let derived = Span::call_site().located_at(name.span());
         let module = snake_case(&name.unraw().to_string());
         // The module of a type such as `Loop` is named by a keyword.
@@ -77,6 +73,12 @@ impl<'a> StateType<'a> {
         let everywhere = &item.attributes.everywhere;
         let allowed = text::code(&saga.settings, ALLOWED);
         let (handles, handle_docs) = self.with_handles();
+        // The compiler and editors point at the call as the definition of its variant. No other item is placed there,
+        // because an editor shows all of them when the user hovers over the call.
+        let mut declared = handles.clone();
+        for (name, (index, _)) in declared[1..].iter_mut().zip(&self.calls) {
+            name.set_span(Span::call_site().located_at(self.variants.all[*index].span));
+        }
         let (fixed, fixed_docs): (Vec<Ident>, Vec<&str>) =
             FIXED.iter().map(|(name, doc)| (format_ident!("{name}"), *doc)).unzip();
         let fixed_data = FIXED.iter().map(|(name, _)| match *name {
@@ -95,11 +97,13 @@ impl<'a> StateType<'a> {
         let kind_doc = format!("The variants of [`{name}`] without their data, for filters, logs and URLs.");
         let module_doc = format!("The types that tell the handles of [`{name}`]'s variants apart.");
         let marker_docs = handles.iter().map(|handle| format!("The state [`{handle}`](super::{name}::{handle})."));
+        let effects = docs::effects(self);
         quote! {
+            #effects
             #(#everywhere)* #allowed
             #[doc = #enum_doc]
             #visibility enum #name {
-                #(#[doc = #handle_docs] #handles(#krate::state::At<#module::#handles>),)*
+                #(#[doc = #handle_docs] #declared(#krate::state::At<#module::#handles>),)*
                 #(#[doc = #fixed_docs] #fixed #fixed_data,)*
             }
             #(#everywhere)* #allowed
@@ -136,8 +140,7 @@ impl<'a> StateType<'a> {
         let markers = self.markers(is_sound);
         let kind = self.kind_impls();
         let state = self.state_impls();
-        let contracts = if is_sound { docs::contracts(self) } else { TokenStream::new() };
-        quote!(#allowed const _: () = { #has_state #markers #kind #state #contracts };)
+        quote!(#allowed const _: () = { #has_state #markers #kind #state };)
     }
 
     fn has_state(&self, written: &TokenStream) -> TokenStream {

@@ -7,9 +7,11 @@
 //! | `snapshot` | a run at the time when its state was read, without the types of its saga |
 //! | `actions` | sends a signal or a cancel that applies only to that snapshot |
 //! | `list` | finds the runs that are in a state |
+//! | `effects` | the types with which rustdoc shows a saga's undos and its pivot |
 
 mod actions;
 mod at;
+mod effects;
 mod list;
 mod snapshot;
 mod traits;
@@ -22,6 +24,7 @@ pub use traits::{HasState, StateKind, UnknownState};
 /// The items that only generated code uses.
 pub mod generated {
     pub use super::at::BeforePivot;
+    pub use super::effects::{Effect, HasUndo, Irreversible, NoUndo};
     pub use super::traits::{Read, deserialize_kind, parse_kind};
     pub use crate::authoring::MachineOf;
     pub use saga_model::definition::{CallVariant, States};
@@ -29,12 +32,13 @@ pub mod generated {
     pub use serde;
 }
 
-use super::error::ClientError;
+use super::error::ClientFuture;
 use super::handle::Handle;
+use crate::authoring::SagaType;
 use saga_model::position::Position;
 use traits::Read;
 
-impl<S: HasState> Handle<S> {
+impl<S: SagaType> Handle<S> {
     /// Returns the state of the run, as the enum that the saga names in `#[saga(state = ..)]`.
     ///
     /// It reads the journal, so it needs no worker and writes nothing. For an endless saga, it describes the current
@@ -42,13 +46,19 @@ impl<S: HasState> Handle<S> {
     ///
     /// # Errors
     /// Fails like [`Handle::outcome`] if the run's output or error cannot be deserialized.
-    pub async fn state(&self) -> Result<S::State, ClientError> {
-        let snapshot = self.untyped.snapshot(S::STATE_MAP).await?;
-        Ok(S::state(match snapshot.position {
-            Position::Completed | Position::Refused | Position::Cancelled | Position::Abandoned => {
-                Read::Ended(snapshot.completion().await?.read()?)
-            }
-            position => Read::Open(position, snapshot),
-        }))
+    // With `S::State` in the return type, rustc would not show the message of `HasState`.
+    pub fn state<State>(&self) -> ClientFuture<'_, State>
+    where
+        S: HasState<State = State>,
+    {
+        Box::pin(async move {
+            let snapshot = self.untyped.snapshot(S::STATE_MAP).await?;
+            Ok(S::state(match snapshot.position {
+                Position::Completed | Position::Refused | Position::Cancelled | Position::Abandoned => {
+                    Read::Ended(snapshot.completion().await?.read()?)
+                }
+                position => Read::Open(position, snapshot),
+            }))
+        })
     }
 }
