@@ -68,7 +68,7 @@ async fn a_list_has_pages_and_labels_and_skips_the_journals_that_it_does_not_nee
     let reads = Arc::new(AtomicUsize::new(0));
     let counter = Arc::new(JournalReads(reads.clone()));
     let client = Client::new(Arc::new(InterceptedStore::new(harness.store.clone(), counter)));
-    for state in [OrderStateKind::Charge, OrderStateKind::Completed] {
+    for state in [OrderStateKind::Unwinding, OrderStateKind::Completed] {
         assert_eq!(keys(&client, state, RunQuery::default(), Page::first(10)).await, [""; 0]);
     }
     // Only the runs past their pivot could be completed children.

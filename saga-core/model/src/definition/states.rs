@@ -84,11 +84,6 @@ impl States {
         self.has_any(variant, nodes_where!(self.definition, kind if kind.has_an_undo()))
     }
 
-    /// Returns whether the variant has a sleep, or a wait for a signal.
-    pub const fn has_wait(&self, variant: usize) -> bool {
-        self.has_any(variant, nodes_where!(self.definition, NodeKind::Signal { .. } | NodeKind::Sleep))
-    }
-
     /// Returns whether one of the variants waits for this signal.
     pub const fn waits_for(&self, mut variants: &[usize], signal: &str) -> bool {
         let waits = nodes_where!(self.definition, NodeKind::Signal { name, .. } if same_text(name, signal));

@@ -82,7 +82,10 @@ fn disagreement_of_diagram(run: &RunSnapshot, states: &States, variant: usize) -
     };
 
     let has_open_step = run.open_steps().any(|(call, _)| !run.has_lost(call));
-    if !has_open_step && run.open_waits().next().is_none() {
+    // A step can be undone, or a child be gone, before its call fails. The diagram already shows that outcome.
+    let is_about_to_fail =
+        run.open_steps().any(|(_, step)| step.undone.is_some() || step.child.is_some_and(|child| child.gone));
+    if is_about_to_fail || (!has_open_step && run.open_waits().next().is_none()) {
         let was_reached = nodes_of(variant).any(|node| node.mark.visit.is_some() || node.mark.is_possible);
         return if was_reached { None } else { Some("the diagram shows that it has not been there") };
     }

@@ -10,7 +10,7 @@ use saga_model::definition::States;
 use saga_model::position::Position;
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::rules::original_key;
-use saga_store::{ListedState, Page, RunQuery, RunRow};
+use saga_store::{Page, RunQuery, RunRow};
 
 impl Client {
     /// Lists the runs of a saga that are in one state of its state type, newest first:
@@ -104,14 +104,9 @@ fn may_be_at(row: &RunRow, states: &States, position: Position) -> bool {
         return known == position;
     }
     match position {
-        // Most open runs wait for a signal or a timer. A search for a step should not read their journals.
-        Position::Call(variant) => {
-            let only_waits = ListedState::of(row) == ListedState::Stored(State::Waiting) && row.step.is_none();
-            !only_waits || states.has_wait(variant)
-        }
         // The row of a completed child says that it can no longer be cancelled.
         Position::Completed => row.past_pivot,
-        Position::Starting | Position::OtherVersion => true,
+        Position::Starting | Position::Call(_) | Position::OtherVersion => true,
         Position::Unwinding | Position::InReview | Position::Refused | Position::Cancelled | Position::Abandoned => {
             false
         }
