@@ -144,12 +144,13 @@ async fn a_signal_for_one_turn_does_not_reach_the_same_wait_of_the_next() {
     let engine = harness.worker().saga::<season>().start().await.unwrap();
     let run = engine.start(season(2)).await.unwrap();
     let_workers_run().await;
-    let page = expect_state!(run, SeasonState::WaitForGo);
+    let page = expect_state!(stalling(&harness.store, &run).await, SeasonState::WaitForGo);
     engine.stop(seconds(1)).await;
-    run.send(Go).await.unwrap();
 
-    // Only a worker can tell whether the earlier signal ends the wait.
+    // Both signals are in the inbox when the worker returns.
     let restarts = async {
+        tokio::time::sleep(seconds(1)).await;
+        run.send(Go).await.unwrap();
         tokio::time::sleep(hours(1)).await;
         harness.worker().saga::<season>().start().await.unwrap()
     };
@@ -165,7 +166,7 @@ async fn a_handle_answers_without_a_worker() {
     let engine = harness.worker().saga::<order>().start().await.unwrap();
     let client = Client::new(harness.store.clone());
     let mut runs = Vec::new();
-    for cents in 1..=3 {
+    for cents in 1..=4 {
         runs.push(client.start(order(cents)).await.unwrap());
     }
     let_workers_run().await;
@@ -174,19 +175,29 @@ async fn a_handle_answers_without_a_worker() {
     let approved = expect_state!(runs[0], OrderState::WaitForDecision);
     approved.send(Decision::Approve).await.unwrap();
     assert_moved_on(approved.send(Decision::Reject).await);
+    assert_moved_on(approved.cancel("bob", "too late").await);
 
     let cancelled = expect_state!(runs[1], OrderState::WaitForDecision);
     cancelled.cancel("anna", "wrong size").await.unwrap();
     assert_moved_on(cancelled.send(Decision::Approve).await);
+    assert_moved_on(cancelled.cancel("anna", "a second click").await);
+
+    runs[3].send(Decision::Reject).await.unwrap();
+    let rejected = expect_state!(runs[3], OrderState::WaitForDecision);
+    assert_moved_on(rejected.send(Decision::Approve).await);
+    assert_moved_on(rejected.cancel("bob", "too late").await);
 
     tokio::time::sleep(days(4)).await;
-    assert_moved_on(expect_state!(runs[2], OrderState::WaitForDecision).send(Decision::Approve).await);
+    let expired = expect_state!(runs[2], OrderState::WaitForDecision);
+    assert_moved_on(expired.send(Decision::Approve).await);
+    assert_moved_on(expired.cancel("bob", "too late").await);
 
     let _engine = harness.worker().saga::<order>().start().await.unwrap();
     tokio::time::sleep(days(2)).await;
     assert_eq!(outcome!(runs[0]), RunOutcome::Completed(1));
     assert!(matches!(outcome!(runs[1]), RunOutcome::Cancelled(_)));
     assert_eq!(outcome!(runs[2]), RunOutcome::Refused(Refusal::Expired));
+    assert_eq!(outcome!(runs[3]), RunOutcome::Refused(Refusal::Rejected));
 }
 
 #[tokio::test(start_paused = true)]

@@ -77,8 +77,9 @@ pub enum ClientError {
         /// The event that prevents an answer, such as the end of the run.
         why: &'static str,
     },
-    /// The run has left the state whose handle was used, so the call has had no effect.
-    #[error("run {run} has moved on since its state was read, so nothing was done")]
+    /// The run has left the state whose handle was used, or leaves it as soon as a worker processes an earlier signal,
+    /// cancel or timeout. The call has had no effect.
+    #[error("run {run} has left this state, or an earlier signal, cancel or timeout will end it, so nothing was done")]
     #[non_exhaustive]
     MovedOn {
         /// The ID of the run.

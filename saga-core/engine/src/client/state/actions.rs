@@ -2,7 +2,7 @@
 //!
 //! The run itself enforces the [`Binding`], by dismissing a stale item. The client only has to report that truthfully:
 //!
-//! 1. If the run has already moved on, it posts nothing.
+//! 1. If the run has moved on, or a signal, cancel or timeout is only waiting for a worker, it posts nothing.
 //! 2. Otherwise it posts the item, and reads the run again. A worker's later commits must all take the item into
 //!    account. So the item is accepted if its binding still holds, and nothing that came earlier can move the run.
 //! 3. If something can, it waits until a worker has decided.
@@ -14,7 +14,7 @@ use crate::client::error::{ClientError, ClientFuture};
 use crate::runtime::polling::StorePoller;
 use crate::storage::{bindings, codec};
 use saga_model::decide::{Binding, Command, Item};
-use saga_model::journal::{Entry, Run, WaitKind, WaitName};
+use saga_model::journal::{Entry, Run, WaitKind, WaitName, WaitState};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{InboxPost, Refused};
@@ -72,9 +72,14 @@ impl StateSnapshot {
     /// Posts a cancel that applies until the run moves on.
     pub fn post_cancel<'a>(&'a self, by: &'a str, reason: &'a str) -> ClientFuture<'a, Posted> {
         Box::pin(async move {
-            let run = self.handle.client.load_without_payloads(self.run).await?;
             let binding = Binding::Progress { run: self.run, calls: self.calls };
-            self.post(bindings::cancel_post(self.run, by, reason, binding)?, binding, &run).await
+            let post = bindings::cancel_post(self.run, by, reason, binding)?;
+            let client = &self.handle.client;
+            let current = client.read_current(self.run).await?;
+            if !current.can_cancel(client.store.now().await?) {
+                return Err(self.moved_on());
+            }
+            self.post(post, binding, &current.run).await
         })
     }
 
@@ -142,10 +147,23 @@ impl Current {
     /// Returns whether a signal that is sent at `now` may still end this wait.
     fn can_receive(&self, call: CallNumber, now: Timestamp) -> bool {
         let Some((_, wait)) = self.run.open_waits().find(|(open, _)| *open == call) else { return false };
-        let has_timed_out = wait.until.is_some_and(|until| until <= now);
-        let has_a_signal =
-            self.unread.iter().any(|unread| unread.binding == Some(Binding::Wait { run: self.run.id, call }));
-        !has_timed_out && !has_a_signal && !self.is_cancelled()
+        !self.is_decided(call, wait, now) && !self.is_cancelled()
+    }
+
+    /// Returns whether a cancel that is sent at `now` may still find the run in its current state.
+    fn can_cancel(&self, now: Timestamp) -> bool {
+        !self.run.open_waits().any(|(call, wait)| self.is_decided(call, wait, now)) && !self.is_cancelled()
+    }
+
+    /// Returns whether the next worker will end an open wait, because it has timed out or its signal has arrived.
+    fn is_decided(&self, call: CallNumber, wait: &WaitState, now: Timestamp) -> bool {
+        let is_its_signal = |unread: &Unread| match (unread.binding, unread.item.signal(), &wait.kind) {
+            (Some(binding), ..) => binding == Binding::Wait { run: self.run.id, call },
+            // A wait that matches a value has another name. Only the body can tell whether it accepts the signal.
+            (None, Some((signal, _)), WaitKind::Signal { name, .. }) => name == signal,
+            _ => false,
+        };
+        wait.until.is_some_and(|until| until <= now) || self.unread.iter().any(is_its_signal)
     }
 
     fn is_cancelled(&self) -> bool {

@@ -28,16 +28,16 @@ pub trait CallState: 'static {
 
 /// A state in which the run can be waiting for the signal `M`.
 #[diagnostic::on_unimplemented(
-    message = "a run in the state `{Self}` does not wait for `{M}`",
-    label = "this state does not accept that signal",
+    message = "a run in the state `{Self}` does not wait for this signal",
+    label = "not accepted in this state",
     note = "send it from the variant that waits for it. To send it ahead of its wait, use `Handle::send`"
 )]
 pub trait Accepts<M>: CallState {}
 
 /// A state in which the run can be waiting for the request `M`.
 #[diagnostic::on_unimplemented(
-    message = "a run in the state `{Self}` does not answer `{M}`",
-    label = "this state does not accept that request",
+    message = "a run in the state `{Self}` does not answer this request",
+    label = "not accepted in this state",
     note = "ask from the variant that waits for it. To ask ahead of its wait, use `Handle::ask`"
 )]
 pub trait AnswersAt<M>: CallState {}
@@ -62,9 +62,12 @@ pub struct BeforePivot<const IS: bool>;
 /// Only the calls that are legal in `P` compile. The run can move on before you make one. The call then fails with
 /// [`ClientError::MovedOn`], and never acts on the new state, even if that is a later iteration of the same loop.
 ///
-/// A call needs no worker, with one exception. If a timer is due, or the run has not yet processed earlier input that
-/// may move it on, only a worker can tell which comes first. The call then waits for one. If you stop waiting, it still
-/// takes effect in the state `P` or not at all.
+/// A call also fails that way if an earlier signal, cancel or timeout has ended the state, even though no worker has
+/// processed it yet, and [`Handle::state`](crate::Handle::state) still returns `P`.
+///
+/// A call needs no worker, unless only a worker can tell what comes first. Examples are two calls at the same moment,
+/// and signals for two branches of a race. The call then waits for one. If you stop waiting, it can still take effect,
+/// but only in the state `P`.
 pub struct At<P> {
     snapshot: StateSnapshot,
     state: PhantomData<fn() -> P>,
