@@ -64,7 +64,7 @@ impl<'a> StateType<'a> {
         [(format_ident!("{STARTING}"), starting)].into_iter().chain(calls).unzip()
     }
 
-    /// Generates the items that stand beside the saga's function.
+    /// Generates the items that share a module with the saga's function.
     pub(super) fn items(&self, output: &Type, error: &Type) -> TokenStream {
         let StateType { saga, name, kind, module, .. } = self;
         let SagaModel { krate, item, .. } = saga;
