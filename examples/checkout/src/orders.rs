@@ -33,7 +33,7 @@ async fn delete_order(_cx: &UndoCx<Database>, tx: &mut Transaction, cart: i64) -
 // ANCHOR_END: create
 
 /// A constraint keeps the stock from going below zero, so this is refused if too little is left.
-#[step(transactional(own_connection), compensable(undo = restock))]
+#[step(transactional(own_connection), compensable(undo = restock(order)))]
 pub async fn reserve_stock(_cx: &StepCx<Database>, tx: &mut Transaction, order: &Order) -> anyhow::Result<()> {
     let stock = articles::stock.eq(articles::stock - order.quantity);
     diesel::update(articles::table.find(order.article)).set(stock).execute(&mut **tx).await?;
