@@ -53,11 +53,11 @@ pub(super) fn selected(workspace: &Workspace, options: &Options) -> Result<Vec<P
         kinds.map(|&kind| Crate { kind, sagas: options.sagas }).collect()
     };
     let applications = selected(&[Kind::Sagas, Kind::States]);
-    let mut projects = vec![checkout(workspace, "this checkout".to_owned(), &workspace.root, &applications)?];
+    let mut projects = vec![checkout("this checkout".to_owned(), &workspace.root, &applications)?];
     // An earlier release does not know `state = ..`, and durare has nothing like it.
     let comparable = selected(&[Kind::Sagas]);
     for root in &options.libraries {
-        projects.push(checkout(workspace, root.display().to_string(), root, &comparable)?);
+        projects.push(checkout(root.display().to_string(), root, &comparable)?);
     }
     if options.peers {
         projects.push(durare(workspace, &comparable)?);
@@ -65,9 +65,10 @@ pub(super) fn selected(workspace: &Workspace, options: &Options) -> Result<Vec<P
     Ok(projects)
 }
 
-/// Returns the project for the library in `root`. All checkouts build the programs of this one.
-fn checkout(workspace: &Workspace, library: String, root: &Path, applications: &[Crate]) -> Result<Project> {
-    let mut programs = vec![Program::readme(&workspace.root.join("typed-sagas/examples/trip.rs"))?];
+/// Returns the project for the library in `root`. Each checkout builds its own README's program, because that of
+/// this one may use newer syntax.
+fn checkout(library: String, root: &Path, applications: &[Crate]) -> Result<Project> {
+    let mut programs = vec![Program::readme(&root.join("typed-sagas/examples/trip.rs"))?];
     programs.extend(applications.iter().map(|&krate| Program::application(krate, application(krate))));
     // A TOML literal string, because the path may contain backslashes. Only the application needs serde and thiserror,
     // but the library depends on both with the same features.
