@@ -75,8 +75,6 @@
 //! - [`At::cancel`] exists if no path reaches the variant after or beside an irreversible call. The variant of that call
 //!   has none, and neither has a part or a child that contains one.
 //!
-//! If the wait also asks an operator, whose answer arrives before a worker has read the signal, that answer wins.
-//!
 //! [`Handle`](crate::Handle) can still send any of the saga's signals, and request a cancel, in any state.
 //!
 //! After a restore from a backup, a run may not yet be back in the state in which it had received a signal. Repeat that

@@ -144,7 +144,7 @@ fn misuse(bound: BoundItem, turn: &RunSnapshot, entries: &[Entry]) -> Option<&'s
     let consumes = |entry: &Entry| entry.inbox_item() == Some(bound.item) && !matches!(entry, Entry::Dismissed { .. });
     let Some(position) = entries.iter().position(consumes) else {
         let was_accepted_here = bound.applies == Some(true) && turn.id == bound.run;
-        return if was_accepted_here { broken_promise(bound.binding, turn, entries) } else { None };
+        return if was_accepted_here { broken_promise(bound.binding, turn) } else { None };
     };
     if bound.applies == Some(false) {
         return Some("an item that was reported as stale, but took effect");
@@ -165,18 +165,13 @@ fn misuse(bound: BoundItem, turn: &RunSnapshot, entries: &[Entry]) -> Option<&'s
     if is_own_state { None } else { Some("an item that took effect in another state") }
 }
 
-/// Checks an accepted item that has had no effect. The run or its branch must have been stopped for another reason, or
-/// an operator must have answered the wait.
-fn broken_promise(binding: Binding, run: &RunSnapshot, entries: &[Entry]) -> Option<&'static str> {
+/// Checks an accepted item that has had no effect. The run or its branch must have been stopped for another reason.
+fn broken_promise(binding: Binding, run: &RunSnapshot) -> Option<&'static str> {
     match binding {
         Binding::Wait { call, .. } => {
             let is_open = run.open_waits().any(|(open, _)| open == call);
             let was_stopped = run.has_lost(call) || run.cause.is_some();
-            let was_answered = entries.windows(2).any(|pair| {
-                matches!(pair, [Entry::ReviewSettled { request, .. }, Entry::SignalReceived { call: ended, signal, .. }]
-                    if *ended == call && signal == request)
-            });
-            if is_open || was_stopped || was_answered {
+            if is_open || was_stopped {
                 None
             } else {
                 Some("a signal that was accepted, but its wait ended without it")
