@@ -98,7 +98,7 @@ wrap_store!(
             now, commit, begin_again, journal, inbox, run, ended, has_removed_runs, recent_open_runs, runs_matching,
             list, reviews, notices, quarantine, sweep, quarantined, descriptions, describe, paused, workers, health,
             journals, query_runs, ended_reviews, trouble, supports, renew, notified, enroll, leave, described,
-            remind, report, is_review_taken;
+            remind, report, is_review_taken, post_if_unchanged;
         trait_default("forwarding it could renumber saved schedules"): runs_by_id, last_entries, open_runs;
         trait_default("it would fire in real time, and make schedules nondeterministic"): changed, news;
         trait_default("the simulator models early takeovers itself"): takes_over_early;

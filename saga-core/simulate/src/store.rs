@@ -434,6 +434,7 @@ wrap_store!(
         forward(context.store):
             find, notified, remind, report, described, changed, news, has_one_writer, deduplication;
         trait_default("forwarding it could renumber saved schedules"): runs_by_id, last_entries, open_runs;
+        trait_default("only a client calls it"): post_if_unchanged;
         trait_default("it reads through the other methods"): descriptions, key_registers, claim_with_entries;
         trait_default("a simulated worker has no shards, failovers or isolation levels"):
             shards, shard_of_tenant, server_identity, transaction_warning;

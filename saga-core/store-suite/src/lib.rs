@@ -8,6 +8,7 @@ mod bench;
 pub mod blobs;
 mod cancels;
 mod claims;
+mod conditional_posts;
 mod creation;
 mod decisions;
 mod due;
@@ -160,6 +161,7 @@ pub fn suite() -> Vec<Case> {
         batches::cases(),
         only_if(|fresh| fresh.store.operations().is_some(), extras::cases()),
         only_if(|fresh| fresh.store.operations().is_some(), queue_position::cases()),
+        only_if(|fresh| fresh.store.operations().is_some(), conditional_posts::cases()),
         only_if(|fresh| fresh.store.schedules().is_some(), schedules::cases()),
         only_if(|fresh| fresh.store.registers().is_some(), for_operators(registers::cases())),
         only_if(|fresh| fresh.store.deduplication().is_some(), for_operators(retention::cases())),

@@ -11,7 +11,7 @@ wrap_store!(
             now, commit, claim, renew, journal, inbox, run, find, list, reviews, notices, notified, quarantine,
             sweep, quarantined, enroll, leave, workers, health, registers;
         trait_default("the suite tests these defaults"):
-            claim_with_entries,
+            claim_with_entries, post_if_unchanged,
             operations, begin_again, changed, news, journals, runs_by_id, ended, has_removed_runs, recent_open_runs,
             last_entries, runs_matching, query_runs, ended_reviews, remind, report, describe, descriptions,
             described, paused, schedules, has_one_writer, transaction_warning, takes_over_early, deduplication,

@@ -196,6 +196,21 @@ pub trait Store: Any + Send + Sync {
         Box::pin(std::future::ready(Ok(Err(legacy::endless_sagas_unsupported()))))
     }
 
+    /// Posts an item as [`Store::commit`] does, but only if the run still has this [`length`](RunRow::length) and this
+    /// [`inbox_last`](RunRow::inbox_last). The check and the post are atomic: see [`rules::Standing::is_unchanged`].
+    ///
+    /// The handle of a typed state cancels a run with this method. The default refuses the post.
+    fn post_if_unchanged(
+        &self,
+        post: InboxPost,
+        length: u64,
+        inbox_last: u64,
+    ) -> StoreFuture<'_, Result<Written, Refused>> {
+        drop((post, length, inbox_last));
+        let why = "this store cannot cancel a run only in one state: it must implement `Store::post_if_unchanged`";
+        Box::pin(std::future::ready(Ok(Err(Refused::Rejected(why.to_owned())))))
+    }
+
     /// Leases due runs whose definition the worker has, and increments their fences. Tenants are served
     /// [round-robin](in_turn), each in order of due time. [`Claim::limits`] also counts the runs that other workers
     /// hold. The built-in stores first divide a claim among sagas, and prefer started runs: see [`backend::backlog`].

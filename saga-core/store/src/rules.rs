@@ -128,6 +128,16 @@ impl Standing {
         }
     }
 
+    /// Checks the condition of [`Store::post_if_unchanged`](crate::Store::post_if_unchanged). Refuses with
+    /// `WrongLength` if the journal has changed, and with `InboxMoved` if the inbox has.
+    pub fn is_unchanged(&self, length: u64, inbox_last: u64) -> Result<(), Refused> {
+        self.is_as_seen(Some(length))?;
+        if self.inbox_last != inbox_last {
+            return Err(Refused::InboxMoved { run: self.run, last: self.inbox_last });
+        }
+        Ok(())
+    }
+
     /// Checks an assignment or a proposal, like [`Standing::decision`], except that a review about a discrepancy is
     /// accepted after the run has ended. Pass `Some(None)` as `pending` to ignore a pending decision.
     pub fn arrange(&self, review: u32, pending: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {

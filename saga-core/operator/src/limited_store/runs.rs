@@ -8,7 +8,9 @@ wrap_store!(
     #[policies(
         // All tenants share the clock, the workers and the definitions.
         forward(whole): now, workers, described, paused, trouble;
-        refuse(READ_ONLY): commit, enroll, leave, claim, claim_with_entries, renew, notices, notified, quarantine, sweep;
+        refuse(READ_ONLY):
+            commit, post_if_unchanged, enroll, leave, claim, claim_with_entries, renew, notices, notified, quarantine,
+            sweep;
         trait_default("it reads through the limited methods"):
             ended, recent_open_runs, ended_reviews, descriptions, open_runs, supports, key_registers;
         trait_default("it writes nothing"): begin_again, remind, report, describe;

@@ -73,7 +73,7 @@ impl Touched {
         self.related_writes(&append.relatives);
     }
 
-    fn post(&mut self, post: &InboxPost) {
+    pub(crate) fn post(&mut self, post: &InboxPost) {
         self.runs.insert(post.run);
         if let Some(once) = &post.once {
             self.once.insert((post.run, once.clone()));

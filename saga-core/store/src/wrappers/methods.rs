@@ -22,6 +22,7 @@ macro_rules! for_each_store_method {
             commit(writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>>;
             operations() -> Option<&dyn OperationStore>;
             begin_again(append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>>;
+            post_if_unchanged(post: InboxPost, length: u64, inbox_last: u64) -> StoreFuture<'_, Result<Written, Refused>>;
             claim(claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;
             claim_with_entries(claim: Claim) -> StoreFuture<'_, ClaimedRuns>;
             changed() -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;

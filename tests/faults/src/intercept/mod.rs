@@ -117,7 +117,7 @@ wrap_store!(
             now, transaction_warning, begin_again, claim, inbox, ended, has_removed_runs, recent_open_runs,
             last_entries, runs_matching, list, query_runs, reviews, ended_reviews, notices, quarantine, sweep,
             quarantined, descriptions, describe, paused, workers, server_identity, trouble, open_runs, health,
-            renew, notified, remind, enroll, leave, report, described, is_review_taken;
+            renew, notified, remind, enroll, leave, report, described, is_review_taken, post_if_unchanged;
         forward(store):
             changed, news, schedules, key_registers, takes_over_early, has_one_writer, deduplication, shards,
             shard_of_tenant;

@@ -85,6 +85,18 @@ wrap_store!(
             })
         }
 
+        fn post_if_unchanged(
+            &self,
+            post: InboxPost,
+            length: u64,
+            inbox_last: u64,
+        ) -> StoreFuture<'_, Result<Written, Refused>> {
+            Box::pin(async move {
+                let shard = self.shard_of(post.run).await?;
+                self.on(shard, |store| store.post_if_unchanged(post, length, inbox_last)).await
+            })
+        }
+
         fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
             Box::pin(
                 async move { self.read(self.shard_of(run).await?, |store| store.journal(run, after, limit)).await },

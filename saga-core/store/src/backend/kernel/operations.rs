@@ -8,8 +8,8 @@ use super::{Reader, key_registers, load};
 use crate::backend::{Handover, Load, Mutation, Query, Transaction};
 use crate::working::{Changes, LoadedItem, LoadedRun, ToTell, Touched, WorkingSet};
 use crate::{
-    Append, Delivery, Extras, NewRun, QuarantineRequest, Refused, RegisterChange, ReviewRow, StoreFuture, StoredEntry,
-    WorkerRow, Write, Written, rules,
+    Append, Delivery, Extras, InboxPost, NewRun, QuarantineRequest, Refused, RegisterChange, ReviewRow, StoreFuture,
+    StoredEntry, WorkerRow, Write, Written, rules,
 };
 use saga_model::run::{RunId, Timestamp};
 use std::borrow::Borrow;
@@ -30,6 +30,11 @@ pub(super) enum Kind {
     Extended(Box<(Write, Extras)>),
     /// Ends a turn of an endless saga and starts the next one.
     NextTurn(Box<(Append, NewRun)>),
+    PostIfUnchanged {
+        post: InboxPost,
+        length: u64,
+        inbox_last: u64,
+    },
     Quarantine(QuarantineRequest, Duration),
     /// Quarantines a run if its definition has had no live worker for this long.
     Orphan(RunId, Duration),
@@ -127,6 +132,7 @@ impl Operation {
                 touched.append(&turns.0);
                 touched.runs.insert(turns.1.run);
             }
+            Kind::PostIfUnchanged { post, .. } => touched.post(post),
             Kind::Quarantine(QuarantineRequest { run, .. }, _) | Kind::Orphan(run, _) => touched.add_aside(*run),
         }
     }
@@ -170,6 +176,9 @@ pub async fn execute<T: Transaction>(
             Kind::Write(write) => set.write(write.clone(), now).map(Outcome::Written),
             Kind::Extended(extended) => write_with_extras(&mut set, &mut registers, &extended.0, &extended.1, now),
             Kind::NextTurn(both) => turns.add(&mut set, &both.0, &both.1, now).map(Outcome::Written),
+            Kind::PostIfUnchanged { post, length, inbox_last } => {
+                post_if_unchanged(&mut set, post, *length, *inbox_last, now)
+            }
             Kind::Quarantine(request, retry_in) => set.quarantine(request, *retry_in, now).map(|()| Outcome::Done),
             Kind::Orphan(run, grace) => {
                 if !workers.contains_key(grace) {
@@ -210,6 +219,17 @@ fn write_with_extras(
         registers.apply(change, &written);
     }
     Ok(Outcome::Delivered(written, deliveries))
+}
+
+fn post_if_unchanged(
+    set: &mut WorkingSet,
+    post: &InboxPost,
+    length: u64,
+    inbox_last: u64,
+    now: Timestamp,
+) -> Result<Outcome, Refused> {
+    set.get(post.run)?.standing().is_unchanged(length, inbox_last)?;
+    set.write(Write::Post(post.clone()), now).map(Outcome::Written)
 }
 
 /// Quarantines a run if it still has no worker. Since the sweep chose it, one may have enrolled, or another sweep won.

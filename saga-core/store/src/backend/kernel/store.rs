@@ -13,7 +13,7 @@ use crate::fairness::in_claim_order;
 use crate::updates::updated_run;
 use crate::{
     Append, BatchRow, Capability, Change, Changed, Claim, ClaimFigures, Claimed, ClaimedRuns, DeduplicationStore,
-    DefinitionRow, DescriptionRow, FailureReader, Health, InboxItem, Lease, ListedReview, MessageAction,
+    DefinitionRow, DescriptionRow, FailureReader, Health, InboxItem, InboxPost, Lease, ListedReview, MessageAction,
     MessageContent, NewRun, Notice, OpenRuns, OperatorStateStore, OperatorStore, Page, PausedRow, QuarantineRequest,
     Quarantined, Refused, RegisterStore, ReviewChange, ReviewFilter, ReviewQuery, ReviewRow, RunFilter, RunIdPattern,
     RunQuery, RunRow, RunUpdates, ScheduleRow, ScheduleStore, ScheduleWrite, StateChange, Store, StoreError,
@@ -117,6 +117,16 @@ impl<B: Backend> Store for Kernel<B> {
             self.backend.publish(&[ended]);
             Ok(only(results)?.and_then(Outcome::into_written))
         })
+    }
+
+    fn post_if_unchanged(
+        &self,
+        post: InboxPost,
+        length: u64,
+        inbox_last: u64,
+    ) -> StoreFuture<'_, Result<Written, Refused>> {
+        let operation = Operation(Kind::PostIfUnchanged { post, length, inbox_last });
+        then(self.backend.commit(vec![operation]), |results| Ok(only(results)?.and_then(Outcome::into_written)))
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
