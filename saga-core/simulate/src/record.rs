@@ -53,7 +53,8 @@ pub(crate) struct Record {
     pub(crate) saga_pause: Option<SagaPause>,
     pub(crate) rewinds: Vec<RewindPreview>,
     pub(crate) messages: Vec<Sent>,
-    pub(crate) bound_items: Vec<BoundItem>,
+    pub(crate) bound_signals: Vec<BoundSignal>,
+    pub(crate) state_cancels: Vec<StateCancel>,
     /// Runs whose timer expired before a person answered, each with its journal length at that time.
     pub(crate) late_answers: Vec<(RunId, u64)>,
     /// The waits and reviews that the simulated operator or sender has already responded to or chosen to ignore.
@@ -174,14 +175,23 @@ pub(crate) struct Sent {
     pub(crate) is_dropped: bool,
 }
 
-/// A signal or a cancel that the handle of a typed state has posted.
+/// A signal that the handle of a typed state has posted.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct BoundItem {
+pub(crate) struct BoundSignal {
     pub(crate) run: RunId,
     pub(crate) item: u64,
     pub(crate) binding: Binding,
     /// Whether its sender was told that it applies. `None` if the sender had to wait for a worker.
     pub(crate) applies: Option<bool>,
+}
+
+/// A cancel that the handle of a typed state has posted.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct StateCancel {
+    pub(crate) run: RunId,
+    pub(crate) item: u64,
+    /// The number of calls that the run had made when its state was read.
+    pub(crate) calls: usize,
 }
 
 /// A limit, and the value of a call's `limit_key` if its step has one.
@@ -309,7 +319,8 @@ impl Record {
         parts.extend(self.late_answers.iter().map(|(run, _)| hash(("late", position(run)))));
         parts.extend(self.archived.iter().map(|run| hash(("archived", position(&run.id)))));
         parts.extend(self.unreadable.iter().map(|run| hash(("unreadable", position(run)))));
-        parts.extend(self.bound_items.iter().map(|bound| hash(("bound", position(&bound.run), bound.applies))));
+        parts.extend(self.bound_signals.iter().map(|bound| hash(("bound", position(&bound.run), bound.applies))));
+        parts.extend(self.state_cancels.iter().map(|cancel| hash(("cancel", position(&cancel.run), cancel.calls))));
         parts.sort_unstable();
         let paused_saga = self.saga_pause.as_ref().map(|pause| &pause.definition.saga);
         hash((parts, paused_saga, self.rollout, self.restarts, self.has_direct_claims))

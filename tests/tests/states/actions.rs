@@ -3,8 +3,9 @@
 use super::reading::{SeasonState, season};
 use super::{OrderState, expect_state, order};
 use crate::fixtures::{Act, Decision, FakeRemote, Refusal, RemoteError};
-use crate::harness::{Failed, Go, Harness, charge, let_workers_run, outcome};
-use saga_core::store::{MemoryStore, Store, Write};
+use crate::harness::{Failed, Go, Harness, assert_done, charge, let_workers_run, outcome};
+use saga_core::store::conformance::MinimalStore;
+use saga_core::store::{MemoryStore, Store, StoreFuture, Write};
 use saga_core::time::{days, hours, seconds};
 use saga_core::{
     CancelResult, Client, ClientError, Handle, RunOutcome, Saga, SagaType, Signal, StepCx, all, answer_request, first,
@@ -66,6 +67,15 @@ async fn of_two_concurrent_senders_exactly_one_is_accepted() {
 struct SlowPosts;
 
 impl Interceptor for SlowPosts {
+    fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
+        Box::pin(async move {
+            if name == "post_if_unchanged" {
+                tokio::time::sleep(seconds(60)).await;
+            }
+            Ok(())
+        })
+    }
+
     fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         Box::pin(async move {
             tokio::time::sleep(seconds(60)).await;
@@ -79,7 +89,7 @@ async fn stalling<S: SagaType>(store: &Arc<MemoryStore>, run: &Handle<S>) -> Han
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_run_dismisses_a_signal_and_a_cancel_that_arrive_after_it_has_moved_on() {
+async fn a_signal_and_a_cancel_that_arrive_after_the_run_has_moved_on_have_no_effect() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<invoices>().start().await.unwrap();
     let run = engine.start(invoices()).await.unwrap();
@@ -96,7 +106,7 @@ async fn the_run_dismisses_a_signal_and_a_cancel_that_arrive_after_it_has_moved_
     let_workers_run().await;
     assert_eq!(harness.remote.sent(), ["charge"]);
 
-    // The dismissed cancel does not block a later one.
+    // The refused cancel does not block a later one.
     assert_eq!(run.cancel("anna", "enough").await.unwrap(), CancelResult::Accepted);
     assert_eq!(outcome!(run), RunOutcome::Cancelled("cancelled by anna: enough".to_owned()));
 }
@@ -136,6 +146,35 @@ async fn only_a_cancel_for_the_current_state_interrupts_its_step() {
     expect_state!(run, FilmState::Render).cancel("anna", "current").await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Cancelled("cancelled by anna: current".to_owned()));
     assert_eq!(harness.remote.notes(), ["interrupted"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cancel_applies_although_the_run_has_changed_within_its_state() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<film>().start().await.unwrap();
+    let run = engine.start(film()).await.unwrap();
+    run.send(Go).await.unwrap();
+    let_workers_run().await;
+    let page = expect_state!(stalling(&harness.store, &run).await, FilmState::Render);
+    let changes_inbox = async {
+        tokio::time::sleep(seconds(1)).await;
+        run.send(Go).await.unwrap();
+    };
+    tokio::join!(page.cancel("anna", "still current"), changes_inbox).0.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Cancelled("cancelled by anna: still current".to_owned()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_store_without_conditional_posts_refuses_a_cancel_and_names_the_method() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<film>().start().await.unwrap();
+    let run = engine.start(film()).await.unwrap();
+    let_workers_run().await;
+    let minimal = Client::new(Arc::new(MinimalStore(harness.store.clone()))).run::<film>(run.id()).await.unwrap();
+
+    let error = expect_state!(minimal, FilmState::WaitForGo).cancel("anna", "enough").await.unwrap_err();
+    assert!(error.to_string().contains("it must implement `Store::post_if_unchanged`"), "{error}");
+    assert!(!run.status().await.unwrap().cancel_requested);
 }
 
 #[tokio::test(start_paused = true)]
@@ -211,6 +250,46 @@ async fn a_cancel_during_a_step_undoes_that_step() {
     harness.remote.release("charge");
     assert!(matches!(outcome!(run), RunOutcome::Cancelled(_)));
     assert_eq!(harness.remote.sent(), ["charge", "refund"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_status_shows_a_cancel_before_the_run_has_stopped() {
+    let harness = Harness::new();
+    harness.remote.always("charge", Act::Hold);
+    let engine = harness.worker().saga::<order>().start().await.unwrap();
+    let run = engine.start(order(5)).await.unwrap();
+    let_workers_run().await;
+    expect_state!(run, OrderState::Charge).cancel("anna", "wrong size").await.unwrap();
+
+    let status = run.status().await.unwrap();
+    assert!(status.cancel_requested && !status.cancellable, "{status:?}");
+    assert_eq!(status.unconsumed_signals, 0);
+}
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+#[signal(ask = "buyers")]
+pub struct Quote(u32);
+
+#[saga(version = 1, owner = "buyers", state = TenderState)]
+pub async fn tender(cx: &mut Saga) -> Result<u32, Failed> {
+    Ok(signal::<Quote>(cx).forever().await.0)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_handle_knows_without_a_worker_that_an_operator_has_answered() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<tender>().start().await.unwrap();
+    let run = Client::new(harness.store.clone()).start(tender()).await.unwrap();
+    let review = harness.review(run.id()).await.review;
+    engine.stop(seconds(1)).await;
+
+    let page = expect_state!(run, TenderState::WaitForQuote);
+    assert_done(harness.anna().answer(run.id(), review, "7", "by phone").await.unwrap());
+    assert_moved_on(tokio::time::timeout(hours(1), page.send(Quote(8))).await.unwrap());
+    assert_moved_on(tokio::time::timeout(hours(1), page.cancel("bob", "too late")).await.unwrap());
+
+    let _engine = harness.worker().saga::<tender>().start().await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(7));
 }
 
 #[derive(Debug, Serialize, Deserialize, Signal)]

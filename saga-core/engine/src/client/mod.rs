@@ -240,16 +240,26 @@ impl Client {
     pub async fn post(&self, post: InboxPost) -> Result<u64, ClientError> {
         let run = post.run;
         let Committed { result, is_delivered } = self.writer.commit(Write::Post(post), None).await?;
-        match result? {
-            Written::Posted { number, .. } if is_delivered => Ok(number),
-            Written::Posted { number, .. } => {
-                if let Some(leases) = &self.leases {
-                    leases.notify_inbox(run, number);
-                }
-                self.due.notify_one();
-                Ok(number)
+        self.finish_post(run, result?, is_delivered)
+    }
+
+    /// Like [`Client::post`], but the store refuses the item if the run has changed since `seen` was read.
+    pub(crate) async fn post_if_unchanged(&self, post: InboxPost, seen: &RunRow) -> Result<u64, ClientError> {
+        let written = self.store.post_if_unchanged(post, seen.length, seen.inbox_last).await??;
+        self.finish_post(seen.run, written, false)
+    }
+
+    /// Tells this process's worker of a new inbox item, unless its commit has delivered it. Returns the item's number.
+    fn finish_post(&self, run: RunId, written: Written, is_delivered: bool) -> Result<u64, ClientError> {
+        let Written::Posted { number, .. } = written else {
+            return Err(StoreError::Unavailable("the store gave an unexpected answer to a post".to_owned()).into());
+        };
+        if !is_delivered {
+            if let Some(leases) = &self.leases {
+                leases.notify_inbox(run, number);
             }
-            _ => Err(StoreError::Unavailable("the store gave an unexpected answer to a post".to_owned()).into()),
+            self.due.notify_one();
         }
+        Ok(number)
     }
 }

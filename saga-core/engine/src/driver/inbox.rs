@@ -94,10 +94,8 @@ impl Inbox {
         }
     }
 
-    /// Returns whether the inbox has a cancel that `run` will not dismiss.
-    pub(super) fn has_cancel(&self, run: &Run) -> bool {
-        let applies = |item: &Item| self.bindings.get(&item.number).is_none_or(|binding| binding.holds(run));
-        self.items.iter().any(|item| matches!(item.command, Command::Cancel { .. }) && applies(item))
+    pub(super) fn has_cancel(&self) -> bool {
+        self.items.iter().any(|item| matches!(item.command, Command::Cancel { .. }))
     }
 
     /// Records that all signals with this name are about to be checked. Returns the item number of the previous check.

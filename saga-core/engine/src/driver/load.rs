@@ -216,13 +216,13 @@ impl RunDriver {
         let mut shared_until = None;
         for mut stored in items {
             shared.encoding.restore_item(self.run.id, &mut stored).await?;
-            let item = codec::decode_item(&stored, &shared.encoding)?;
+            let (item, binding) = bindings::decode(&stored, &shared.encoding)?;
             if !self.run.has_taken(item.number) {
                 if item.directive() == Some(Directive::PermitGranted) {
                     self.note_permit_wakeup(stored.at);
                 }
                 self.inbox.note_sender(&item, &stored);
-                if let Some(binding) = bindings::read(&stored) {
+                if let Some(binding) = binding {
                     self.inbox.bindings.insert(item.number, binding);
                 }
                 if let Some(name) = self.unreadable_signal(&item) {

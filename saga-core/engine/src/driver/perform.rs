@@ -207,7 +207,7 @@ impl RunDriver {
                 ended = self.attempts.any_ended(&lease, &shared.leases.polls, self.run.id, only_transactions) => break ended,
                 () = lease.changed.notified() => {
                     Box::pin(self.read_inbox(shared)).await?;
-                    if self.inbox.has_cancel(&self.run) {
+                    if self.inbox.has_cancel() {
                         self.attempts.signal_cancel();
                     }
                     return Ok(());
@@ -312,7 +312,7 @@ impl RunDriver {
         if self.run.past_pivot() {
             return false;
         }
-        let is_cancelled = self.run.cancel.is_some() || self.inbox.has_cancel(&self.run);
+        let is_cancelled = self.run.cancel.is_some() || self.inbox.has_cancel();
         is_cancelled || self.run.deadline.is_some_and(|deadline| deadline <= shared.clock.now())
     }
 

@@ -179,12 +179,17 @@ pub(crate) fn directive_post(
 
 /// Deserializes an inbox item, and decodes its payload.
 pub fn decode_item(stored: &InboxItem, encoding: &Encoding) -> Result<Item, LoadError> {
-    let mut command: Command = serde_json::from_slice(&stored.body)
+    let command = serde_json::from_slice(&stored.body)
         .map_err(|error| LoadError::Inbox(stored.number, payload::unreadable(&error)))?;
+    decode_item_payload(stored.number, command, encoding)
+}
+
+/// Returns the inbox item for a command whose payload is still encoded.
+pub(super) fn decode_item_payload(number: u64, mut command: Command, encoding: &Encoding) -> Result<Item, LoadError> {
     if let Some(payload) = command.payload_mut() {
-        encoding.decode(payload).map_err(|error| LoadError::Inbox(stored.number, error.to_string()))?;
+        encoding.decode(payload).map_err(|error| LoadError::Inbox(number, error.to_string()))?;
     }
-    Ok(Item { number: stored.number, command })
+    Ok(Item { number, command })
 }
 
 #[cfg(test)]

@@ -74,6 +74,7 @@ pub use calls::children::{child_effects, recaller};
 pub use calls::requests::{check_open_call, recorded_answer};
 pub use forecast::{Forecast, Forecaster, RunFate, StepFate};
 pub use gates::key_review_time;
+pub use inbox::answers::answered_wait;
 pub use inbox::late_items::{LateItem, survive_late_item};
 pub use inbox::requested_review::retrying_calls;
 pub use inbox::review_decisions::left;
@@ -107,7 +108,7 @@ use attempts::start::start;
 use attempts::takeover;
 use calls::deadline;
 use gates::Proposal;
-use inbox::{bound_items, pauses, requested_review, retry_now};
+use inbox::{bound_signals, pauses, requested_review, retry_now};
 use std::collections::BTreeMap;
 use uuid::Uuid;
 use values::handover::Unreadable;
@@ -137,8 +138,8 @@ fn respond(at: &Situation<'_>) -> Option<Next> {
         return Some(next);
     }
 
-    // A stale item has no effect, so it need not wait for the attempts in flight.
-    if let Some(next) = bound_items::dismiss_stale(at) {
+    // A stale signal has no effect, so it need not wait for the attempts in flight.
+    if let Some(next) = bound_signals::dismiss_stale(at) {
         return Some(next);
     }
 

@@ -77,7 +77,6 @@ pub(crate) enum Kind {
     StateSend,
     StateCancel,
     StaleSend,
-    StaleCancel,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -143,7 +142,6 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::StateSend, "state-send", 3, COUNTED),
     (Kind::StateCancel, "state-cancel", 1, COUNTED),
     (Kind::StaleSend, "stale-send", 3, COUNTED),
-    (Kind::StaleCancel, "stale-cancel", 1, COUNTED),
 ];
 
 /// The entry of one kind in [`KINDS`].

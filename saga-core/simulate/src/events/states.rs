@@ -1,12 +1,14 @@
 //! Signals and cancels from the handles of a typed state. They occur only in a saga that declares `state`.
 //!
-//! A sender can stall for any time between its last look at the run and its post. The *stale* events are such posts.
+//! A sender can stall for any time between its last look at the run and its post. A *stale* signal is such a post.
+//! There is no stale cancel, because the store refuses it.
 
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
-use crate::record::BoundItem;
+use crate::record::{BoundSignal, StateCancel};
 use crate::runs::{RunSnapshot, Runs, signal_waits};
 use saga_engine::ClientError;
+use saga_engine::client::state::StateSnapshot;
 use saga_engine::storage::bindings;
 use saga_model::decide::Binding;
 use saga_model::definition::States;
@@ -41,10 +43,6 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<
     if can_cancel {
         events.push(run.event(Kind::StateCancel));
     }
-    let has_started_a_call = run.calls.iter().any(|call| !matches!(call, CallState::Value(_)));
-    if has_started_a_call || run.previous_turn.is_some() {
-        events.push(run.event(Kind::StaleCancel));
-    }
     events
 }
 
@@ -63,49 +61,52 @@ fn last_ended_wait<'a>(runs: &'a Runs, run: &RunSnapshot) -> Option<(RunId, Call
     None
 }
 
-/// Returns the binding of a cancel whose sender saw the start of the previous turn, or else of this one.
-fn stale_cancel(run: &RunSnapshot) -> Binding {
-    Binding::Progress { run: run.previous_turn.unwrap_or(run.id), calls: 0 }
-}
-
 /// Reads the state of the run, and sends a signal or a cancel as its handle does.
 pub(super) async fn use_handle(context: &Context, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
     let Some(states) = states_of(context, run) else { return Ok(()) };
     let handle = context.operators.client.untyped_run(states.definition, run.id).await?;
     let snapshot = handle.snapshot(states).await?;
-    let posted = if event.kind == Kind::StateSend {
-        let message = &context.messages[event.number()];
-        snapshot.post_untyped(message.name, message.payload.clone()).await
+    let result = if event.kind == Kind::StateSend {
+        send(context, &snapshot, event).await
     } else {
-        snapshot.post_cancel(SENDER, "simulated").await
+        cancel(context, &snapshot).await
     };
-    let posted = match posted {
-        Err(ClientError::MovedOn { .. }) => return Ok(()),
-        posted => posted?,
-    };
+    match result {
+        Err(ClientError::MovedOn { .. }) => Ok(()),
+        result => result,
+    }
+}
+
+async fn send(context: &Context, snapshot: &StateSnapshot, event: Event) -> Result<(), ClientError> {
+    let message = &context.messages[event.number()];
+    let posted = snapshot.post_untyped(message.name, message.payload.clone()).await?;
     let applies = posted.applies().await?;
-    context.record().bound_items.push(BoundItem { run: run.id, item: posted.number, binding: posted.binding, applies });
+    let signal = BoundSignal { run: snapshot.run, item: posted.number, binding: posted.binding, applies };
+    context.record().bound_signals.push(signal);
     Ok(())
 }
 
-/// Posts a signal or a cancel for a state that the run has left.
+async fn cancel(context: &Context, snapshot: &StateSnapshot) -> Result<(), ClientError> {
+    let item = snapshot.post_cancel(SENDER, "simulated").await?;
+    context.record().state_cancels.push(StateCancel { run: snapshot.run, item, calls: snapshot.calls });
+    Ok(())
+}
+
+/// Posts a signal for a wait that has ended.
 pub(super) async fn post_stale(
     context: &Context,
     runs: &Runs,
     run: &RunSnapshot,
     event: Event,
 ) -> Result<(), ClientError> {
-    let (post, binding) = if event.kind == Kind::StaleSend {
-        let Some((turn, call, _)) = last_ended_wait(runs, run) else { return Ok(()) };
-        let binding = Binding::Wait { run: turn, call };
-        let message = &context.messages[event.number()];
-        (bindings::signal_post(run.id, message.name, message.payload.clone(), binding, &context.encoding)?, binding)
-    } else {
-        let binding = stale_cancel(run);
-        (bindings::cancel_post(run.id, SENDER, "simulated", binding)?, binding)
-    };
+    let Some((turn, call, _)) = last_ended_wait(runs, run) else { return Ok(()) };
+    let binding = Binding { run: turn, call };
+    let message = &context.messages[event.number()];
+    let post = bindings::signal_post(run.id, message.name, message.payload.clone(), binding, &context.encoding)?;
     match context.operators.client.post(post).await {
-        Ok(item) => context.record().bound_items.push(BoundItem { run: run.id, item, binding, applies: Some(false) }),
+        Ok(item) => {
+            context.record().bound_signals.push(BoundSignal { run: run.id, item, binding, applies: Some(false) })
+        }
         Err(ClientError::Refused(_)) => {}
         Err(error) => return Err(error),
     }

@@ -193,7 +193,7 @@ pub(super) async fn at_end(context: &Context, runs: &Runs) -> Option<String> {
     if let Some(violation) = accepted::check_unreadable_signals(context, runs) {
         return Some(violation);
     }
-    if let Some(violation) = states::check_bound_items(context, runs).await {
+    if let Some(violation) = states::check_handles(context, runs).await {
         return Some(violation);
     }
     accepted::check_actions(context, runs).await

@@ -1,9 +1,9 @@
 //! The typed state of a saga that declares `state`, and the signals and cancels that its handles send.
 
 use crate::context::Context;
-use crate::record::BoundItem;
+use crate::record::{BoundSignal, StateCancel};
 use crate::runs::{RunSnapshot, Runs, signal_waits};
-use saga_model::decide::{Binding, State};
+use saga_model::decide::State;
 use saga_model::definition::{States, StoredDefinition, Values};
 use saga_model::journal::{CallState, Entry};
 use saga_model::position::Position;
@@ -125,65 +125,56 @@ async fn disagreement_of_client(
     }
 }
 
-/// A bound item acts only on its own state, and does what its sender was told.
-pub(super) async fn check_bound_items(context: &Context, runs: &Runs) -> Option<String> {
-    let items = context.record().bound_items.clone();
-    for bound in items {
-        // An unread item passes to the next turn, and keeps its number.
-        let turns = std::iter::successors(runs.by_id(bound.run), |turn| runs.by_id(turn.next_turn?));
+/// A signal or a cancel from a state's handle acts only on that state, and does what its sender was told.
+pub(super) async fn check_handles(context: &Context, runs: &Runs) -> Option<String> {
+    let signals = context.record().bound_signals.clone();
+    for signal in signals {
+        // An unread signal passes to the next turn, and keeps its number.
+        let turns = std::iter::successors(runs.by_id(signal.run), |turn| runs.by_id(turn.next_turn?));
         for turn in turns.filter(|turn| !context.is_archived(turn.id)) {
-            if let Some(problem) = misuse(bound, turn, &context.entries(turn.id, 0).await) {
-                return Some(format!("a state's handle has sent `{}` {problem}", turn.saga));
+            if let Some(problem) = misuse_of_signal(signal, turn, &context.entries(turn.id, 0).await) {
+                return Some(format!("a state's handle has sent `{}` a signal that {problem}", turn.saga));
             }
+        }
+    }
+    let cancels = context.record().state_cancels.clone();
+    for cancel in cancels {
+        let Some(run) = runs.by_id(cancel.run).filter(|run| !context.is_archived(run.id)) else { continue };
+        if has_outrun(cancel, run, &context.entries(run.id, 0).await) {
+            return Some(format!("a state's handle has cancelled `{}`, but the run went on", run.saga));
         }
     }
     None
 }
 
-fn misuse(bound: BoundItem, turn: &RunSnapshot, entries: &[Entry]) -> Option<&'static str> {
-    let consumes = |entry: &Entry| entry.inbox_item() == Some(bound.item) && !matches!(entry, Entry::Dismissed { .. });
-    let Some(position) = entries.iter().position(consumes) else {
-        let was_accepted_here = bound.applies == Some(true) && turn.id == bound.run;
-        return if was_accepted_here { broken_promise(bound.binding, turn) } else { None };
+fn misuse_of_signal(signal: BoundSignal, turn: &RunSnapshot, entries: &[Entry]) -> Option<&'static str> {
+    let call = signal.binding.call;
+    let consumes =
+        |entry: &&Entry| entry.inbox_item() == Some(signal.item) && !matches!(entry, Entry::Dismissed { .. });
+    let Some(consumer) = entries.iter().find(consumes) else {
+        let was_accepted_here = signal.applies == Some(true) && turn.id == signal.run;
+        let is_open = turn.open_waits().any(|(open, _)| open == call);
+        // The run or the wait's branch can be stopped for another reason, such as a later cancel.
+        let was_stopped = turn.has_lost(call) || turn.cause.is_some();
+        let is_lost = was_accepted_here && !is_open && !was_stopped;
+        return if is_lost { Some("was accepted, but its wait ended without it") } else { None };
     };
-    if bound.applies == Some(false) {
-        return Some("an item that was reported as stale, but took effect");
+    if signal.applies == Some(false) {
+        Some("was reported as stale, but took effect")
+    } else if signal.binding.run != turn.id || consumer.call() != Some(call) {
+        Some("took effect in another state")
+    } else {
+        None
     }
-    let is_own_state = match bound.binding {
-        Binding::Wait { run, call } => run == turn.id && entries[position].call() == Some(call),
-        Binding::Progress { run, calls } => {
-            let starts_later_call = |entry: &Entry| {
-                let starts = matches!(
-                    entry,
-                    Entry::StepIntended { .. } | Entry::WaitStarted { .. } | Entry::WaitStartedUntil { .. }
-                );
-                starts && entry.call().is_some_and(|call| call.0 as usize >= calls)
-            };
-            run == turn.id && !entries[..position].iter().any(starts_later_call)
-        }
-    };
-    if is_own_state { None } else { Some("an item that took effect in another state") }
 }
 
-/// Checks an accepted item that has had no effect. The run or its branch must have been stopped for another reason.
-fn broken_promise(binding: Binding, run: &RunSnapshot) -> Option<&'static str> {
-    match binding {
-        Binding::Wait { call, .. } => {
-            let is_open = run.open_waits().any(|(open, _)| open == call);
-            let was_stopped = run.has_lost(call) || run.cause.is_some();
-            if is_open || was_stopped {
-                None
-            } else {
-                Some("a signal that was accepted, but its wait ended without it")
-            }
-        }
-        Binding::Progress { .. } => {
-            let was_stopped = run.cause.is_some() || run.row.state == State::Abandoned;
-            if was_stopped || binding.holds(run) {
-                None
-            } else {
-                Some("a cancel that was accepted, but the run went on")
-            }
-        }
-    }
+/// Returns whether the run has completed, or has started another step, wait or child before it took the cancel.
+fn has_outrun(cancel: StateCancel, run: &RunSnapshot, entries: &[Entry]) -> bool {
+    let starts_later_call = |entry: &Entry| {
+        let starts =
+            matches!(entry, Entry::StepIntended { .. } | Entry::WaitStarted { .. } | Entry::WaitStartedUntil { .. });
+        starts && entry.call().is_some_and(|call| call.0 as usize >= cancel.calls)
+    };
+    let mut before_cancel = entries.iter().take_while(|entry| entry.inbox_item() != Some(cancel.item));
+    run.row.state == State::Completed || before_cancel.any(starts_later_call)
 }

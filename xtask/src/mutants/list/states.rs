@@ -6,18 +6,10 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "stale_item_kept",
         saga: "typed",
-        breaks: "a signal or a cancel from a state's handle stays in the inbox after the run has left that state",
-        file: "saga-core/model/src/decide/inbox/bound_items.rs",
+        breaks: "a signal from a state's handle stays in the inbox after the run has left that state",
+        file: "saga-core/model/src/decide/inbox/bound_signals.rs",
         right: "!binding.holds(at.run)",
         wrong: "!binding.holds(at.run) && !MUTANT",
-    },
-    Mutant {
-        name: "cancel_outlives_its_state",
-        saga: "typed",
-        breaks: "a cancel from a state's handle still applies at the next step",
-        file: "saga-core/model/src/decide/inputs/binding.rs",
-        right: "!has_moved_on &&",
-        wrong: "(!has_moved_on || MUTANT) &&",
     },
     Mutant {
         name: "unwind_shown_as_a_step",

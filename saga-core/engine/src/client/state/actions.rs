@@ -1,11 +1,11 @@
-//! Sends a signal or a cancel that is bound to a snapshot, and finds out whether it takes effect.
+//! Sends a signal or a cancel that applies only to the state of a snapshot, and finds out whether it takes effect.
 //!
-//! The run itself enforces the [`Binding`], by dismissing a stale item. The client only has to report that truthfully:
+//! Nothing is posted if the run has moved on, or if a signal, answer, cancel or timeout is only waiting for a worker.
 //!
-//! 1. If the run has moved on, or a signal, cancel or timeout is only waiting for a worker, it posts nothing.
-//! 2. Otherwise it posts the item, and reads the run again. A worker's later commits must all take the item into
-//!    account. So the item is accepted if its binding still holds, and nothing that came earlier can move the run.
-//! 3. If something can, it waits until a worker has decided.
+//! - A cancel is an ordinary one, which the store accepts only if the run is unchanged since that check.
+//! - A signal can still lose its wait to a timeout. It has a [`Binding`], so that the run then dismisses it. After the
+//!   post, the client reads the run again. The signal is accepted if its wait is still open, and nothing that came
+//!   earlier can move the run. If something can, the client waits until a worker has decided.
 
 use super::snapshot::StateSnapshot;
 use crate::client::Client;
@@ -13,11 +13,11 @@ use crate::client::deduplication::Message;
 use crate::client::error::{ClientError, ClientFuture};
 use crate::runtime::polling::StorePoller;
 use crate::storage::{bindings, codec};
-use saga_model::decide::{Binding, Command, Item};
-use saga_model::journal::{Entry, Run, WaitKind, WaitName, WaitState};
+use saga_model::decide::{Binding, Command, Item, answered_wait};
+use saga_model::journal::{CallState, Entry, Run, RunPhase, WaitKind, WaitName, WaitState};
 use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_store::Refused;
 use saga_store::limits::LONGEST_BATCH;
-use saga_store::{InboxPost, Refused};
 
 /// An item that the run has not consumed.
 struct Unread {
@@ -32,14 +32,13 @@ struct Current {
     unread: Vec<Unread>,
 }
 
-/// A bound item in a run's inbox.
+/// A bound signal in a run's inbox.
 #[derive(Debug)]
 pub struct Posted {
     client: Client,
-    run: RunId,
-    /// The item's number in the inbox.
+    /// The signal's number in the inbox.
     pub number: u64,
-    /// The state for which the item is meant.
+    /// The wait for which the signal is meant.
     pub binding: Binding,
     /// The length of the journal before the post.
     after: u64,
@@ -57,9 +56,13 @@ impl StateSnapshot {
             let Some(call) = waits.into_iter().find(|call| current.can_receive(*call, now)) else {
                 return Err(self.moved_on());
             };
-            let binding = Binding::Wait { run: self.run, call };
+            let binding = Binding { run: self.run, call };
             let post = bindings::signal_post(self.run, message.name, message.payload, binding, client.encoding())?;
-            self.post(post, binding, &current.run).await
+            match client.post(post).await {
+                Ok(number) => Ok(Posted { client: client.clone(), number, binding, after: current.run.length }),
+                Err(ClientError::Refused(Refused::AlreadyEnded { .. })) => Err(self.moved_on()),
+                Err(error) => Err(error),
+            }
         })
     }
 
@@ -69,17 +72,24 @@ impl StateSnapshot {
         self.post_signal(Message::untyped(name, payload), None)
     }
 
-    /// Posts a cancel that applies until the run moves on.
-    pub fn post_cancel<'a>(&'a self, by: &'a str, reason: &'a str) -> ClientFuture<'a, Posted> {
+    /// Cancels the run unless it has moved on, and returns the cancel's inbox number.
+    pub fn post_cancel<'a>(&'a self, by: &'a str, reason: &'a str) -> ClientFuture<'a, u64> {
         Box::pin(async move {
-            let binding = Binding::Progress { run: self.run, calls: self.calls };
-            let post = bindings::cancel_post(self.run, by, reason, binding)?;
             let client = &self.handle.client;
-            let current = client.read_current(self.run).await?;
-            if !current.can_cancel(client.store.now().await?) {
-                return Err(self.moved_on());
+            let post = client.cancel_item(self.run, by, reason)?;
+            loop {
+                // Read the row first, so that the store also notices a change during the other reads.
+                let row = client.store.run(self.run).await?.ok_or(Refused::NoSuchRun(self.run))?;
+                let current = client.read_current(self.run).await?;
+                if !current.can_cancel(self.calls, client.store.now().await?) {
+                    return Err(self.moved_on());
+                }
+                match client.post_if_unchanged(post.clone(), &row).await {
+                    // A failed attempt, or a signal for a later wait, changes the run but not its state.
+                    Err(ClientError::Refused(Refused::WrongLength { .. } | Refused::InboxMoved { .. })) => {}
+                    result => return result,
+                }
             }
-            self.post(post, binding, &current.run).await
         })
     }
 
@@ -100,27 +110,15 @@ impl StateSnapshot {
         }
         Ok(calls)
     }
-
-    /// Posts a bound item, unless `run`, which was just read, has already moved on.
-    async fn post(&self, post: InboxPost, binding: Binding, run: &Run) -> Result<Posted, ClientError> {
-        if !binding.holds(run) {
-            return Err(self.moved_on());
-        }
-        let client = self.handle.client.clone();
-        match client.post(post).await {
-            Ok(number) => Ok(Posted { client, run: self.run, number, binding, after: run.length }),
-            Err(ClientError::Refused(Refused::AlreadyEnded { .. })) => Err(self.moved_on()),
-            Err(error) => Err(error),
-        }
-    }
 }
 
 impl Posted {
-    /// Returns whether the item applies, or `None` if only a worker can tell.
+    /// Returns whether the signal applies, or `None` if only a worker can tell.
     pub async fn applies(&self) -> Result<Option<bool>, ClientError> {
-        let current = self.client.read_current(self.run).await?;
+        let run = self.binding.run;
+        let current = self.client.read_current(run).await?;
         if current.run.has_taken(self.number) {
-            return Ok(Some(!self.client.has_dismissed(self.run, self.number, self.after).await?));
+            return Ok(Some(!self.client.has_dismissed(run, self.number, self.after).await?));
         }
         if !self.binding.holds(&current.run) {
             return Ok(Some(false));
@@ -128,15 +126,16 @@ impl Posted {
         Ok(if current.is_next(self.number) { Some(true) } else { None })
     }
 
-    /// Waits until the item is known to apply, and returns its number. Fails if it does not apply.
+    /// Waits until the signal is known to apply, and returns its number. Fails if it does not apply.
     pub(super) fn confirm(self) -> ClientFuture<'static, u64> {
         Box::pin(async move {
+            let run = self.binding.run;
             let mut poller = StorePoller::new(&*self.client.store);
             loop {
                 match self.applies().await? {
                     Some(true) => return Ok(self.number),
-                    Some(false) => return Err(ClientError::MovedOn { run: self.run }),
-                    None => poller.wait(|updates| updates.concerns(self.run)).await,
+                    Some(false) => return Err(ClientError::MovedOn { run }),
+                    None => poller.wait(|updates| updates.concerns(run)).await,
                 }
             }
         })
@@ -147,31 +146,34 @@ impl Current {
     /// Returns whether a signal that is sent at `now` may still end this wait.
     fn can_receive(&self, call: CallNumber, now: Timestamp) -> bool {
         let Some((_, wait)) = self.run.open_waits().find(|(open, _)| *open == call) else { return false };
-        !self.is_decided(call, wait, now) && !self.is_cancelled()
+        self.goes_forward() && !self.is_decided(call, wait, now)
     }
 
-    /// Returns whether a cancel that is sent at `now` may still find the run in its current state.
-    fn can_cancel(&self, now: Timestamp) -> bool {
-        !self.run.open_waits().any(|(call, wait)| self.is_decided(call, wait, now)) && !self.is_cancelled()
+    /// Returns whether a cancel that is sent at `now` finds the run in the state that it had after `calls` calls.
+    fn can_cancel(&self, calls: usize, now: Timestamp) -> bool {
+        let has_moved_on = self.run.calls.iter().skip(calls).any(|call| !matches!(call, CallState::Value(_)));
+        let is_about_to_move_on = self.run.open_waits().any(|(call, wait)| self.is_decided(call, wait, now));
+        let can_stop = self.goes_forward() && !self.run.past_pivot() && self.run.open_review().is_none();
+        can_stop && !has_moved_on && !is_about_to_move_on
     }
 
-    /// Returns whether the next worker will end an open wait, because it has timed out or its signal has arrived.
+    /// Returns whether the next worker will end an open wait, which has timed out or got its signal or answer.
     fn is_decided(&self, call: CallNumber, wait: &WaitState, now: Timestamp) -> bool {
         let is_its_signal = |unread: &Unread| match (unread.binding, unread.item.signal(), &wait.kind) {
-            (Some(binding), ..) => binding == Binding::Wait { run: self.run.id, call },
+            (Some(binding), ..) => binding == Binding { run: self.run.id, call },
             // A wait that matches a value has another name. Only the body can tell whether it accepts the signal.
             (None, Some((signal, _)), WaitKind::Signal { name, .. }) => name == signal,
             _ => false,
         };
-        wait.until.is_some_and(|until| until <= now) || self.unread.iter().any(is_its_signal)
+        let ends_wait = |unread: &Unread| is_its_signal(unread) || answered_wait(&unread.item) == Some(call);
+        wait.until.is_some_and(|until| until <= now) || self.unread.iter().any(ends_wait)
     }
 
-    fn is_cancelled(&self) -> bool {
-        let is_cancel = |unread: &Unread| {
-            matches!(unread.item.command, Command::Cancel { .. })
-                && unread.binding.is_none_or(|binding| binding.holds(&self.run))
-        };
-        !self.run.past_pivot() && (self.run.cancel.is_some() || self.unread.iter().any(is_cancel))
+    /// Returns whether the body is still running, and no cancel is about to stop it.
+    fn goes_forward(&self) -> bool {
+        let has_unread_cancel = self.unread.iter().any(|unread| matches!(unread.item.command, Command::Cancel { .. }));
+        let is_cancelled = (self.run.cancel.is_some() || has_unread_cancel) && !self.run.past_pivot();
+        self.run.phase == RunPhase::Forward && self.run.held.is_none() && !is_cancelled
     }
 
     /// Returns whether nothing that precedes the unread item `number` can move the run: no timer, and no other item.
@@ -201,8 +203,8 @@ impl Client {
             let after = unread.last().map_or(0, |last| last.item.number);
             let page = self.store.inbox(run, after, LONGEST_BATCH).await?;
             for stored in &page {
-                let item = codec::decode_item(stored, &encoding)?;
-                unread.push(Unread { item, arrived: stored.at, binding: bindings::read(stored) });
+                let (item, binding) = bindings::decode(stored, &encoding)?;
+                unread.push(Unread { item, arrived: stored.at, binding });
             }
             if page.len() < LONGEST_BATCH as usize {
                 break;

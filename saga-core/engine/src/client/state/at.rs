@@ -113,15 +113,15 @@ impl<P: CallState> At<P> {
 
     /// Cancels the run, unless it has started another step, wait or child since the state was read.
     ///
-    /// After `Ok`, the run stops and undoes its effects. It can no longer complete.
+    /// After `Ok`, the run stops and undoes its effects. It can no longer complete. The call needs no worker.
     ///
     /// # Errors
-    /// Fails with [`ClientError::MovedOn`] if the run has moved on, and if `by` or `reason` is too long.
+    /// Fails with [`ClientError::MovedOn`] if the run has moved on. Also fails if `by` or `reason` is too long.
     pub fn cancel<'a>(&'a self, by: &'a str, reason: &'a str) -> ClientFuture<'a, ()>
     where
         P: Cancellable,
     {
-        Box::pin(async move { self.snapshot.post_cancel(by, reason).await?.confirm().await.map(drop) })
+        Box::pin(async move { self.snapshot.post_cancel(by, reason).await.map(drop) })
     }
 
     /// Posts a message, and returns its inbox number.

@@ -23,7 +23,7 @@ pub struct StateSnapshot {
     /// The variant of the state type.
     pub position: Position,
     /// The number of calls that the run had made.
-    pub(super) calls: usize,
+    pub calls: usize,
     /// The open waits for signals, each with its stored name.
     pub(super) waits: Vec<(CallNumber, String)>,
 }

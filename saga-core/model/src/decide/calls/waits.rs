@@ -7,7 +7,7 @@
 
 use crate::decide::calls::deadline;
 use crate::decide::calls::requests::check_open_call;
-use crate::decide::inbox::{answers, bound_items};
+use crate::decide::inbox::{answers, bound_signals};
 use crate::decide::inputs::lost_inputs;
 use crate::decide::{BodyState, Item, Next, PendingRequests, Situation};
 use crate::exchange::RequestKind;
@@ -31,7 +31,7 @@ pub(crate) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Ne
 /// Ends the wait with a signal, or with the answer of a person whom a review has asked for that signal. If the inbox
 /// has both, the earlier one counts.
 fn receive_signal_or_answer(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str) -> Option<Next> {
-    let is_answer = |item: &Item| answers::wait_of(item) == Some(call) && answers::is_left_to_its_wait(at, item);
+    let is_answer = |item: &Item| answers::answered_wait(item) == Some(call) && answers::is_left_to_its_wait(at, item);
     let Some(answer_index) = at.inbox.iter().position(is_answer) else {
         return receive_signal(at, call, wait, name, at.inbox.len());
     };
@@ -75,7 +75,7 @@ fn candidate<'a>(
     index: usize,
 ) -> Option<Candidate<'a>> {
     let item = &at.inbox[index];
-    if is_late(at, wait, index) || bound_items::is_for_another_wait(at, item, call) {
+    if is_late(at, wait, index) || bound_signals::is_for_another_wait(at, item, call) {
         return None;
     }
     let (signal, payload) = item.signal()?;

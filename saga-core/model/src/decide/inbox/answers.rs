@@ -37,7 +37,7 @@ pub(crate) fn take(at: &Situation<'_>, call: CallNumber, item: &Item) -> Option<
 
 /// Returns whether `item` is a valid answer that stays in the inbox until its wait consumes it.
 pub(crate) fn is_left_to_its_wait(at: &Situation<'_>, item: &Item) -> bool {
-    let Some(call) = wait_of(item) else { return false };
+    let Some(call) = answered_wait(item) else { return false };
     // A program sends the approval, or the customer's withdrawal for another branch, and then a manager answers. The
     // earlier arrival must win, which only the waits can decide. A run that is paused or about to stop ends no wait.
     let may_have_rival = at.definition.has_races() || follows_signal(at, call, item.number);
@@ -48,7 +48,7 @@ pub(crate) fn is_left_to_its_wait(at: &Situation<'_>, item: &Item) -> bool {
 }
 
 /// Returns the wait that `item` answers, if it is an answer.
-pub(crate) fn wait_of(item: &Item) -> Option<CallNumber> {
+pub fn answered_wait(item: &Item) -> Option<CallNumber> {
     match &item.command {
         Command::Decide { review, decision: Decision::MarkApplied { .. }, .. } => ReviewKind::of(*review).wait(),
         _ => None,

@@ -15,7 +15,7 @@
 //!    - The run is recovering from a restore, and may have got further than its journal shows. See `recovery`.
 
 pub(crate) mod answers;
-pub(crate) mod bound_items;
+pub(crate) mod bound_signals;
 pub mod effect_reports;
 pub(crate) mod late_items;
 pub(crate) mod pauses;

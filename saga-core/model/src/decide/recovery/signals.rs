@@ -93,7 +93,8 @@ fn wait_outlasts(at: &Situation<'_>, state: &CatchUp, call: CallNumber, wait: &W
     let WaitKind::Signal { name, .. } = &wait.kind else { return true };
     // No signal can have ended the wait if all lost ones were sent again, and none of those is for this wait.
     let ends_wait = |item: &Item| {
-        answers::wait_of(item) == Some(call) || item.signal().is_some_and(|(signal, _)| WaitName(name).is_for(signal))
+        answers::answered_wait(item) == Some(call)
+            || item.signal().is_some_and(|(signal, _)| WaitName(name).is_for(signal))
     };
     are_complete(at) && !at.inbox.iter().any(|item| ends_wait(item) && may_be_resent(at, item.number))
 }

@@ -1,12 +1,11 @@
 //! The runs at the end of a schedule, as the invariants and the user's checks see them.
 
 use crate::context::Context;
-use crate::record::BoundItem;
 use crate::runs::{RunSnapshot, Runs, effect_key};
 use crate::world::World;
 use saga_engine::authoring::SagaType;
 use saga_engine::{Completion, RunOutcome};
-use saga_model::decide::{Binding, State};
+use saga_model::decide::State;
 use saga_model::journal::{Phase, Run};
 use saga_store::ReviewRow;
 
@@ -49,14 +48,9 @@ impl End {
         let row = &stored.row;
         // The blocking review has the lowest number.
         let review = reviews.iter().filter(|review| review.run == row.run).min_by_key(|review| review.review).cloned();
-        // The row does not show a cancel that the handle of a state has sent.
-        let is_cancel = |bound: &BoundItem| {
-            bound.run == row.run && bound.applies != Some(false) && matches!(bound.binding, Binding::Progress { .. })
-        };
-        let has_bound_cancel = stored.cancel.is_some() && context.record().bound_items.iter().any(is_cancel);
         End {
             state: row.state,
-            cancelled: row.cancel_requested || has_bound_cancel,
+            cancelled: row.cancel_requested,
             run: Run::clone(stored),
             world: context.world.clone(),
             review,
