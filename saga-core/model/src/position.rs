@@ -40,16 +40,30 @@ pub enum Position {
 impl Position {
     /// Returns the position of a run. The run may have another version than `states`.
     pub fn of(run: &Run, states: &States) -> Position {
-        match run.ended() {
-            Some(End::Completed { .. }) => Position::Completed,
-            Some(End::Refused { .. }) => Position::Refused,
-            Some(End::Cancelled) => Position::Cancelled,
-            Some(End::Abandoned { .. }) => Position::Abandoned,
-            None if run.open_review().is_some() => Position::InReview,
-            None if run.cause.is_some() => Position::Unwinding,
-            None if run.held.is_some() => Position::Completed,
-            None => of_calls(run, states, &current_calls(run)),
-        }
+        Position::of_each([run], states)[0]
+    }
+
+    /// Like [`Position::of`] for many runs, which share the work of building the saga's graph.
+    pub fn of_each<'a>(runs: impl IntoIterator<Item = &'a Run>, states: &States) -> Vec<Position> {
+        let definition = StoredDefinition::of(states.definition);
+        let success_edges = states.definition.success_edges();
+        let graph = Graph::of(&definition, &success_edges);
+        let variants = states.variants();
+        runs.into_iter().map(|run| position(run, &graph, &variants)).collect()
+    }
+}
+
+/// `variants` has the variant of each node of `graph` that has one.
+fn position(run: &Run, graph: &Graph<'_>, variants: &BTreeMap<usize, usize>) -> Position {
+    match run.ended() {
+        Some(End::Completed { .. }) => Position::Completed,
+        Some(End::Refused { .. }) => Position::Refused,
+        Some(End::Cancelled) => Position::Cancelled,
+        Some(End::Abandoned { .. }) => Position::Abandoned,
+        None if run.open_review().is_some() => Position::InReview,
+        None if run.cause.is_some() => Position::Unwinding,
+        None if run.held.is_some() => Position::Completed,
+        None => of_current_calls(run, graph, variants),
     }
 }
 
@@ -67,25 +81,22 @@ fn current_calls(run: &Run) -> BTreeSet<CallNumber> {
     BTreeSet::from_iter(last)
 }
 
-/// Returns the first variant to which one of the `current` calls belongs.
-fn of_calls(run: &Run, states: &States, current: &BTreeSet<CallNumber>) -> Position {
+/// Returns the first variant to which one of the run's [current calls](current_calls) belongs.
+fn of_current_calls(run: &Run, graph: &Graph<'_>, variants: &BTreeMap<usize, usize>) -> Position {
+    let current = current_calls(run);
     if current.is_empty() {
         return Position::Starting;
     }
-    let definition = StoredDefinition::of(states.definition);
-    let success_edges = states.definition.success_edges();
-    let graph = Graph::of(&definition, &success_edges);
-    let variants = states.variants();
     let mut calls: Vec<Call<'_>> = paths::calls(run);
     calls.retain(|call| !run.is_rewound(call.number));
 
-    let mut places = paths::by_name(&graph, &calls).places;
+    let mut places = paths::by_name(graph, &calls).places;
     // The body and one of its parts both call `notify`, so the name does not tell the variant. The run's path does.
-    let is_ambiguous = |call| variants_at(places.get(call), &variants).len() > 1;
+    let is_ambiguous = |call| variants_at(places.get(call), variants).len() > 1;
     if current.iter().any(is_ambiguous) {
-        places = paths::agreement(&graph, &calls, Ending::Open).places;
+        places = paths::agreement(graph, &calls, Ending::Open).places;
     }
-    let first = current.iter().flat_map(|call| variants_at(places.get(call), &variants)).min();
+    let first = current.iter().flat_map(|call| variants_at(places.get(call), variants)).min();
     first.map_or(Position::OtherVersion, Position::Call)
 }
 

@@ -7,10 +7,13 @@ use crate::client::error::ClientFuture;
 use crate::storage::codec::{self, LOAD_BATCH};
 use saga_model::decide::State;
 use saga_model::definition::States;
+use saga_model::journal::Run;
 use saga_model::position::Position;
+use saga_model::run::RunId;
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::rules::original_key;
 use saga_store::{Page, RunQuery, RunRow};
+use std::collections::BTreeMap;
 
 impl Client {
     /// Lists the runs of a saga that are in one state of its state type, newest first:
@@ -68,12 +71,10 @@ impl Client {
                 return Ok(rows);
             }
             let runs = codec::load_many(&*self.store, self.encoding(), &undecided).await?;
-            for (row, run) in undecided.iter().zip(runs) {
-                let is_match = run.is_some_and(|run| run.next_turn.is_none() && Position::of(&run, states) == position);
-                if !is_match {
-                    rows.retain(|other| other.run != row.run);
-                }
-            }
+            let current_turns: Vec<&Run> = runs.iter().flatten().filter(|run| run.next_turn.is_none()).collect();
+            let positions = Position::of_each(current_turns.iter().copied(), states);
+            let found: BTreeMap<RunId, Position> = current_turns.iter().map(|run| run.id).zip(positions).collect();
+            rows.retain(|row| position_of_row(row).is_some() || found.get(&row.run) == Some(&position));
             Ok(rows)
         })
     }
