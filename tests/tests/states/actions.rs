@@ -4,12 +4,13 @@ use super::reading::{SeasonState, season};
 use super::{OrderState, expect_state, order};
 use crate::fixtures::{Act, Decision, FakeRemote, Refusal, RemoteError};
 use crate::harness::{Failed, Go, Harness, assert_done, charge, let_workers_run, outcome};
+use saga_core::decide::Command;
 use saga_core::store::conformance::MinimalStore;
-use saga_core::store::{MemoryStore, Store, StoreFuture, Write};
+use saga_core::store::{InboxKind, InboxPost, MemoryStore, Store, StoreFuture, Write};
 use saga_core::time::{days, hours, seconds};
 use saga_core::{
-    CancelResult, Client, ClientError, Handle, RunOutcome, Saga, SagaType, Signal, StepCx, all, answer_request, first,
-    request, saga, signal, step,
+    CancelResult, Client, ClientError, Handle, Payload, RunId, RunOutcome, Saga, SagaType, Signal, StepCx, all,
+    answer_request, first, request, saga, signal, step,
 };
 use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor};
 use serde::{Deserialize, Serialize};
@@ -205,7 +206,7 @@ async fn a_handle_answers_without_a_worker() {
     let engine = harness.worker().saga::<order>().start().await.unwrap();
     let client = Client::new(harness.store.clone());
     let mut runs = Vec::new();
-    for cents in 1..=4 {
+    for cents in 1..=3 {
         runs.push(client.start(order(cents)).await.unwrap());
     }
     let_workers_run().await;
@@ -221,11 +222,6 @@ async fn a_handle_answers_without_a_worker() {
     assert_moved_on(cancelled.send(Decision::Approve).await);
     assert_moved_on(cancelled.cancel("anna", "a second click").await);
 
-    runs[3].send(Decision::Reject).await.unwrap();
-    let rejected = expect_state!(runs[3], OrderState::WaitForDecision);
-    assert_moved_on(rejected.send(Decision::Approve).await);
-    assert_moved_on(rejected.cancel("bob", "too late").await);
-
     tokio::time::sleep(days(4)).await;
     let expired = expect_state!(runs[2], OrderState::WaitForDecision);
     assert_moved_on(expired.send(Decision::Approve).await);
@@ -236,7 +232,33 @@ async fn a_handle_answers_without_a_worker() {
     assert_eq!(outcome!(runs[0]), RunOutcome::Completed(1));
     assert!(matches!(outcome!(runs[1]), RunOutcome::Cancelled(_)));
     assert_eq!(outcome!(runs[2]), RunOutcome::Refused(Refusal::Expired));
-    assert_eq!(outcome!(runs[3]), RunOutcome::Refused(Refusal::Rejected));
+}
+
+/// Posts an item as another program would, without the checks of a client.
+async fn post_directly(harness: &Harness, run: RunId, kind: InboxKind, command: &Command) {
+    let body = serde_json::to_vec(command).unwrap();
+    let post = InboxPost { run, kind, body, by: "a program".to_owned(), note: String::new(), once: None };
+    harness.store.commit(vec![Write::Post(post)]).await.unwrap().remove(0).unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unreadable_signal_does_not_disable_the_handle_of_its_wait() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<order>().start().await.unwrap();
+    let approved = engine.start(order(1)).await.unwrap();
+    let cancelled = engine.start(order(2)).await.unwrap();
+    for run in [approved.id(), cancelled.id()] {
+        let name = Decision::NAME.to_owned();
+        let signal = Command::Signal { name: name.clone(), payload: Payload::from_bytes(b"\"Perhaps\"".as_slice()) };
+        post_directly(&harness, run, InboxKind::Signal { name }, &signal).await;
+    }
+    tokio::time::sleep(hours(1)).await;
+
+    expect_state!(approved, OrderState::WaitForDecision).send(Decision::Approve).await.unwrap();
+    expect_state!(cancelled, OrderState::WaitForDecision).cancel("anna", "unclear").await.unwrap();
+    tokio::time::sleep(days(2)).await;
+    assert_eq!(outcome!(approved), RunOutcome::Completed(1));
+    assert!(matches!(outcome!(cancelled), RunOutcome::Cancelled(_)));
 }
 
 #[tokio::test(start_paused = true)]

@@ -158,14 +158,11 @@ impl Current {
     }
 
     /// Returns whether the next worker will end an open wait, which has timed out or got its signal or answer.
+    ///
+    /// A signal without a binding does not count. The saga may be unable to read it, and it then stays unread for good.
     fn is_decided(&self, call: CallNumber, wait: &WaitState, now: Timestamp) -> bool {
-        let is_its_signal = |unread: &Unread| match (unread.binding, unread.item.signal(), &wait.kind) {
-            (Some(binding), ..) => binding == Binding { run: self.run.id, call },
-            // A wait that matches a value has another name. Only the body can tell whether it accepts the signal.
-            (None, Some((signal, _)), WaitKind::Signal { name, .. }) => name == signal,
-            _ => false,
-        };
-        let ends_wait = |unread: &Unread| is_its_signal(unread) || answered_wait(&unread.item) == Some(call);
+        let binding = Binding { run: self.run.id, call };
+        let ends_wait = |unread: &Unread| unread.binding == Some(binding) || answered_wait(&unread.item) == Some(call);
         wait.until.is_some_and(|until| until <= now) || self.unread.iter().any(ends_wait)
     }
 
