@@ -92,43 +92,6 @@ async fn a_late_answer_does_not_win_in_a_paused_run() {
     assert_eq!(outcome!(run), RunOutcome::Completed("expired".to_owned()));
 }
 
-/// A grade, from a program or from a person.
-#[derive(Debug, Serialize, Deserialize, Signal)]
-#[signal(ask = "editors")]
-pub struct Grade(u8);
-
-#[saga(version = 1, owner = "shop")]
-pub async fn graded(cx: &mut Saga) -> Result<u8, Failed> {
-    Ok(signal::<Grade>(cx).forever().await.0)
-}
-
-#[tokio::test(start_paused = true)]
-async fn an_answer_does_not_overtake_an_earlier_signal_for_its_wait() {
-    for is_paused in [false, true] {
-        let harness = Harness::new();
-        let anna = harness.anna();
-        let engine = harness.worker().saga::<graded>().start().await.unwrap();
-        let id = engine.start(graded()).await.unwrap().id();
-        let review = harness.review(id).await.review;
-        if is_paused {
-            assert_done(anna.pause_run(id, "x").await.unwrap());
-            let_workers_run().await;
-        }
-        engine.stop(seconds(1)).await;
-
-        let run = saga_core::Client::new(harness.store.clone()).run::<graded>(id).await.unwrap();
-        run.send(Grade(1)).await.unwrap();
-        assert_done(anna.answer(id, review, "2", "later").await.unwrap());
-        let _engine = harness.worker().saga::<graded>().start().await.unwrap();
-        let_workers_run().await;
-        if is_paused {
-            assert_done(anna.resume_run(id, "").await.unwrap());
-        }
-        assert_eq!(outcome!(run), RunOutcome::Completed(1), "paused: {is_paused}");
-        assert_eq!(harness.reviews(id).await, []);
-    }
-}
-
 #[tokio::test(start_paused = true)]
 async fn an_answer_or_timer_beats_a_slower_step_despite_other_inbox_items() {
     for winner in ["approved", "expired"] {

@@ -3,14 +3,14 @@
 use super::reading::{SeasonState, season};
 use super::{OrderState, expect_state, order};
 use crate::fixtures::{Act, Decision, FakeRemote, Refusal, RemoteError};
-use crate::harness::{Failed, Go, Harness, assert_done, charge, let_workers_run, outcome};
+use crate::harness::{Failed, Go, Harness, assert_done, assert_refused, charge, let_workers_run, outcome};
 use saga_core::decide::Command;
 use saga_core::store::conformance::MinimalStore;
 use saga_core::store::{InboxKind, InboxPost, MemoryStore, Store, StoreFuture, Write};
 use saga_core::time::{days, hours, seconds};
 use saga_core::{
     CancelResult, Client, ClientError, Handle, Payload, RunId, RunOutcome, Saga, SagaType, Signal, StepCx, all,
-    answer_request, first, request, saga, signal, step,
+    answer_request, first, journal, request, saga, signal, step,
 };
 use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor};
 use serde::{Deserialize, Serialize};
@@ -312,6 +312,26 @@ async fn a_handle_knows_without_a_worker_that_an_operator_has_answered() {
 
     let _engine = harness.worker().saga::<tender>().start().await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(7));
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_answer_does_not_overtake_the_signal_of_a_handle() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<tender>().start().await.unwrap();
+    let run = Client::new(harness.store.clone()).start(tender()).await.unwrap();
+    let review = harness.review(run.id()).await.review;
+    engine.stop(seconds(1)).await;
+
+    expect_state!(run, TenderState::WaitForQuote).send(Quote(8)).await.unwrap();
+    assert_refused(harness.anna().answer(run.id(), review, "7", "by phone").await.unwrap(), "already got its signal");
+    // Another operator passed that check just before the signal arrived.
+    let decision = journal::Decision::MarkApplied { output: Payload::from_bytes(b"6".as_slice()) };
+    let answer = Command::Decide { review, decision, by: "bob".to_owned(), note: "by mail".to_owned() };
+    post_directly(&harness, run.id(), InboxKind::Decision { review }, &answer).await;
+
+    let _engine = harness.worker().saga::<tender>().start().await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(8));
+    assert_eq!(harness.reviews(run.id()).await, []);
 }
 
 #[derive(Debug, Serialize, Deserialize, Signal)]

@@ -338,6 +338,13 @@ impl Operator {
             let written = self.write_review(execution, run, change, execution.proceed()?).await?;
             return self.explain(written, run, review).await;
         }
+        // A customer approves through the handle of a typed state while no worker runs, so the review is still open.
+        if let (Some(wait), Decision::MarkApplied { .. }) = (ReviewKind::of(review).wait(), decision)
+            && if_readable(self.engine().has_bound_signal(run, wait).await)? == Some(true)
+        {
+            let message = "the wait has already got its signal, and a worker will close the review";
+            return refuse(Refusal::InvalidState(message.to_owned()));
+        }
         // Progress in other branches does not affect a non-blocking review, so it ignores `seen`.
         let is_blocking = !ReviewKind::of(review).is_non_blocking();
         if is_blocking && execution.record.seen.is_some_and(|seen| seen != row.length) {

@@ -192,8 +192,20 @@ impl Current {
 }
 
 impl Client {
+    /// Returns whether the handle of a typed state has sent the signal for a wait, and no worker has read it yet.
+    #[doc(hidden)]
+    pub async fn has_bound_signal(&self, run: RunId, wait: CallNumber) -> Result<bool, ClientError> {
+        let binding = Binding { run, call: wait };
+        Ok(self.read_unread(run).await?.iter().any(|unread| unread.binding == Some(binding)))
+    }
+
     async fn read_current(&self, run: RunId) -> Result<Current, ClientError> {
         // Read the inbox first, so that an item that is consumed in between is seen twice instead of missed.
+        let unread = self.read_unread(run).await?;
+        Ok(Current { run: self.load_without_payloads(run).await?, unread })
+    }
+
+    async fn read_unread(&self, run: RunId) -> Result<Vec<Unread>, ClientError> {
         let encoding = self.encoding().clone().lenient();
         let mut unread: Vec<Unread> = Vec::new();
         loop {
@@ -204,10 +216,9 @@ impl Client {
                 unread.push(Unread { item, arrived: stored.at, binding });
             }
             if page.len() < LONGEST_BATCH as usize {
-                break;
+                return Ok(unread);
             }
         }
-        Ok(Current { run: self.load_without_payloads(run).await?, unread })
     }
 
     /// Returns whether an entry after the sequence number `after` dismisses the inbox item `number`.
