@@ -199,7 +199,7 @@ pub trait Store: Any + Send + Sync {
     /// Posts an item as [`Store::commit`] does, but only if the run still has this [`length`](RunRow::length) and this
     /// [`inbox_last`](RunRow::inbox_last). The check and the post are atomic: see [`rules::Standing::is_unchanged`].
     ///
-    /// The handle of a typed state cancels a run with this method. The default refuses the post.
+    /// The handle of a typed state posts its signals and cancels with this method. The default refuses the post.
     fn post_if_unchanged(
         &self,
         post: InboxPost,
@@ -207,7 +207,7 @@ pub trait Store: Any + Send + Sync {
         inbox_last: u64,
     ) -> StoreFuture<'_, Result<Written, Refused>> {
         drop((post, length, inbox_last));
-        let why = "this store cannot cancel a run only in one state: it must implement `Store::post_if_unchanged`";
+        let why = "this store does not support a state's handle: it must implement `Store::post_if_unchanged`";
         Box::pin(std::future::ready(Ok(Err(Refused::Rejected(why.to_owned())))))
     }
 

@@ -12,7 +12,7 @@ use saga_core::{
     CancelResult, Client, ClientError, Handle, Payload, RunId, RunOutcome, Saga, SagaType, Signal, StepCx, all,
     answer_request, first, journal, request, saga, signal, step,
 };
-use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor};
+use saga_faults::intercept::{InterceptedStore, Interceptor};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -74,13 +74,6 @@ impl Interceptor for SlowPosts {
                 tokio::time::sleep(seconds(60)).await;
             }
             Ok(())
-        })
-    }
-
-    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
-        Box::pin(async move {
-            tokio::time::sleep(seconds(60)).await;
-            store.commit(writes).await
         })
     }
 }
@@ -198,6 +191,53 @@ async fn a_signal_for_one_turn_does_not_reach_the_same_wait_of_the_next() {
     assert_moved_on(sent);
     let_workers_run().await;
     assert_ne!(expect_state!(run, SeasonState::WaitForGo).id(), page.id());
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_loser_of_two_simultaneous_calls_is_told_without_a_worker() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<invoices>().start().await.unwrap();
+    let run = engine.start(invoices()).await.unwrap();
+    let_workers_run().await;
+    let page = expect_state!(stalling(&harness.store, &run).await, InvoicesState::WaitForGo);
+    engine.stop(seconds(1)).await;
+
+    let clicks = async { tokio::join!(page.send(Go), page.send(Go), page.cancel("bob", "too much")) };
+    let (first, second, cancel) = tokio::time::timeout(hours(1), clicks).await.unwrap();
+    let errors: Vec<ClientError> = [first, second, cancel].into_iter().filter_map(Result::err).collect();
+    assert!(matches!(errors[..], [ClientError::MovedOn { .. }, ClientError::MovedOn { .. }]), "{errors:?}");
+}
+
+/// Offers a charge twice, for half a minute and then for a day.
+#[saga(version = 1, owner = "shop", state = OffersState)]
+pub async fn offers(cx: &mut Saga) -> Result<(), Failed> {
+    for limit in [seconds(30), days(1)] {
+        if signal::<Go>(cx).within(limit).await.is_some() {
+            charge(cx, 100).await?;
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_run_dismisses_a_signal_that_arrived_after_its_timeout() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<offers>().start().await.unwrap();
+    let run = engine.start(offers()).await.unwrap();
+    let_workers_run().await;
+    let page = expect_state!(stalling(&harness.store, &run).await, OffersState::WaitForGo);
+    engine.stop(seconds(1)).await;
+
+    let restarts = async {
+        tokio::time::sleep(hours(1)).await;
+        assert_eq!(run.status().await.unwrap().unconsumed_signals, 1);
+        harness.worker().saga::<offers>().start().await.unwrap()
+    };
+    let (sent, _engine) = tokio::join!(page.send(Go), restarts);
+    assert_moved_on(sent);
+    let_workers_run().await;
+    expect_state!(run, OffersState::WaitForGo);
+    assert_eq!(harness.remote.sent(), [""; 0]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -243,10 +243,13 @@ impl Client {
         self.finish_post(run, result?, is_delivered)
     }
 
-    /// Like [`Client::post`], but the store refuses the item if the run has changed since `seen` was read.
-    pub(crate) async fn post_if_unchanged(&self, post: InboxPost, seen: &RunRow) -> Result<u64, ClientError> {
-        let written = self.store.post_if_unchanged(post, seen.length, seen.inbox_last).await??;
-        self.finish_post(seen.run, written, false)
+    /// Like [`Client::post`], but posts nothing and returns `None` if the run has changed since `seen` was read.
+    pub(crate) async fn post_if_unchanged(&self, post: InboxPost, seen: &RunRow) -> Result<Option<u64>, ClientError> {
+        match self.store.post_if_unchanged(post, seen.length, seen.inbox_last).await? {
+            Ok(written) => self.finish_post(seen.run, written, false).map(Some),
+            Err(Refused::WrongLength { .. } | Refused::InboxMoved { .. }) => Ok(None),
+            Err(refused) => Err(refused.into()),
+        }
     }
 
     /// Tells this process's worker of a new inbox item, unless its commit has delivered it. Returns the item's number.

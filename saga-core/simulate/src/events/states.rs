@@ -1,7 +1,6 @@
 //! Signals and cancels from the handles of a typed state. They occur only in a saga that declares `state`.
 //!
-//! A sender can stall for any time between its last look at the run and its post. A *stale* signal is such a post.
-//! There is no stale cancel, because the store refuses it.
+//! A *stale* signal is one that the run reads after its wait has ended, as when it arrived just after the timeout.
 
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;

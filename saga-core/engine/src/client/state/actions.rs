@@ -1,11 +1,12 @@
 //! Sends a signal or a cancel that applies only to the state of a snapshot, and finds out whether it takes effect.
 //!
-//! Nothing is posted if the run has moved on, or if a signal, answer, cancel or timeout is only waiting for a worker.
+//! 1. The client checks that the run has not moved on, and that no signal, answer, cancel or timeout is only waiting
+//!    for a worker.
+//! 2. The store accepts the post only if the run is unchanged since that check. Otherwise the client checks again.
 //!
-//! - A cancel is an ordinary one, which the store accepts only if the run is unchanged since that check.
-//! - A signal can still lose its wait to a timeout. It has a [`Binding`], so that the run then dismisses it. After the
-//!   post, the client reads the run again. The signal is accepted if its wait is still open, and nothing that came
-//!   earlier can move the run. If something can, the client waits until a worker has decided.
+//! A cancel then takes effect. A signal can still lose its wait, for example to another branch of a race, and has a
+//! [`Binding`] so that the run then dismisses it. If a timer or an earlier item can move the run, the sender therefore
+//! waits until a worker has decided.
 
 use super::snapshot::StateSnapshot;
 use crate::client::Client;
@@ -16,8 +17,8 @@ use crate::storage::{bindings, codec};
 use saga_model::decide::{Binding, Command, Item, answered_wait};
 use saga_model::journal::{CallState, Entry, Run, RunPhase, WaitKind, WaitName, WaitState};
 use saga_model::run::{CallNumber, RunId, Timestamp};
-use saga_store::Refused;
 use saga_store::limits::LONGEST_BATCH;
+use saga_store::{Refused, RunRow};
 
 /// An item that the run has not consumed.
 struct Unread {
@@ -51,17 +52,18 @@ impl StateSnapshot {
             let waits = self.waits_for(message.name, matching.as_deref())?;
             self.handle.check_message(&self.handle.definition, &message).await?;
             let client = &self.handle.client;
-            let current = client.read_current(self.run).await?;
-            let now = client.store.now().await?;
-            let Some(call) = waits.into_iter().find(|call| current.can_receive(*call, now)) else {
-                return Err(self.moved_on());
-            };
-            let binding = Binding { run: self.run, call };
-            let post = bindings::signal_post(self.run, message.name, message.payload, binding, client.encoding())?;
-            match client.post(post).await {
-                Ok(number) => Ok(Posted { client: client.clone(), number, binding, after: current.run.length }),
-                Err(ClientError::Refused(Refused::AlreadyEnded { .. })) => Err(self.moved_on()),
-                Err(error) => Err(error),
+            loop {
+                let (row, current) = client.read_with_row(self.run).await?;
+                let now = client.store.now().await?;
+                let Some(&call) = waits.iter().find(|call| current.can_receive(**call, now)) else {
+                    return Err(self.moved_on());
+                };
+                let binding = Binding { run: self.run, call };
+                let payload = message.payload.clone();
+                let post = bindings::signal_post(self.run, message.name, payload, binding, client.encoding())?;
+                if let Some(number) = client.post_if_unchanged(post, &row).await? {
+                    return Ok(Posted { client: client.clone(), number, binding, after: row.length });
+                }
             }
         })
     }
@@ -78,16 +80,12 @@ impl StateSnapshot {
             let client = &self.handle.client;
             let post = client.cancel_item(self.run, by, reason)?;
             loop {
-                // Read the row first, so that the store also notices a change during the other reads.
-                let row = client.store.run(self.run).await?.ok_or(Refused::NoSuchRun(self.run))?;
-                let current = client.read_current(self.run).await?;
+                let (row, current) = client.read_with_row(self.run).await?;
                 if !current.can_cancel(self.calls, client.store.now().await?) {
                     return Err(self.moved_on());
                 }
-                match client.post_if_unchanged(post.clone(), &row).await {
-                    // A failed attempt, or a signal for a later wait, changes the run but not its state.
-                    Err(ClientError::Refused(Refused::WrongLength { .. } | Refused::InboxMoved { .. })) => {}
-                    result => return result,
+                if let Some(number) = client.post_if_unchanged(post.clone(), &row).await? {
+                    return Ok(number);
                 }
             }
         })
@@ -197,6 +195,12 @@ impl Client {
     pub async fn has_bound_signal(&self, run: RunId, wait: CallNumber) -> Result<bool, ClientError> {
         let binding = Binding { run, call: wait };
         Ok(self.read_unread(run).await?.iter().any(|unread| unread.binding == Some(binding)))
+    }
+
+    /// Reads the row of a run, and then the rest. While that row is unchanged, so is the rest.
+    async fn read_with_row(&self, run: RunId) -> Result<(RunRow, Current), ClientError> {
+        let row = self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
+        Ok((row, self.read_current(run).await?))
     }
 
     async fn read_current(&self, run: RunId) -> Result<Current, ClientError> {

@@ -90,6 +90,10 @@ impl<P: CallState> At<P> {
     /// The signal is durable when the future completes. Like any signal, it is not received if the run is cancelled or
     /// passes its deadline first.
     ///
+    /// The call usually needs no worker. But if an earlier event may still end the wait, such as an unread signal from
+    /// [`Handle::send`](crate::Handle::send) or for another branch of a race, it returns only when a worker has decided.
+    /// Dropping the future does not withdraw the signal.
+    ///
     /// # Errors
     /// Fails with [`ClientError::MovedOn`] if that wait has ended or timed out, or another signal or a cancel was
     /// first. Fails with [`ClientError::Signal`] if the wait matches another value than the signal has.
