@@ -35,7 +35,7 @@ use restored::{
 use saga_core::simulate::{Counterexample, End, Explore, Summary, World, explore};
 use saga_core::{CallNumber, Defaults, KeyForm, RunsOn};
 use sagas::{
-    Decision, approval, held, moved, pair, past_pivot, payment, race, trip, twice, typed, undone, waiting,
+    Decision, approval, held, moved, pair, past_pivot, payment, race, rounds, trip, twice, typed, undone, waiting,
     waiting_payment,
 };
 use std::process::ExitCode;
@@ -53,6 +53,9 @@ const EXPLORATIONS: &[Exploration] = &[
     ("approval", || explore(approval).environment(World::clone).signal(Decision(true)).run()),
     ("twice", || explore(twice).environment(World::clone).signal(Decision(true)).faults(1).run()),
     ("typed", || explore(typed).environment(World::clone).signal(Decision(true)).everything().faults(0).run()),
+    ("rounds", || {
+        explore(rounds).environment(World::clone).signal(Decision(true)).turns(2).everything().faults(0).run()
+    }),
     ("past_pivot", || explore(past_pivot).environment(World::clone).run()),
     ("pair", || explore(pair).environment(World::clone).faults(1).run()),
     ("race", || explore(race).environment(World::clone).faults(1).run()),

@@ -4,7 +4,9 @@
 #![allow(missing_docs, unreachable_pub, reason = "the names and attributes of these items describe them")]
 
 use saga_core::simulate::World;
-use saga_core::{CheckResult, Done, Failure, Saga, Signal, StepCx, StepError, child, join, saga, signal, step};
+use saga_core::{
+    CheckResult, Done, Failure, Saga, Signal, StepCx, StepError, child, continue_as_new, join, saga, signal, step,
+};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -165,6 +167,13 @@ pub async fn typed(cx: &mut Saga) -> Result<u64, SagaError> {
     reserve(cx).await?;
     let _ = signal::<Decision>(cx).within(Duration::from_secs(86_400)).await;
     Ok(pack(cx).await?.into_inner())
+}
+
+/// Has the same wait in each turn, so that only the turn tells a stale signal from a current one.
+#[saga(version = 1, owner = "support", state = RoundsState)]
+pub async fn rounds(cx: &mut Saga) -> Result<(), SagaError> {
+    let _ = signal::<Decision>(cx).forever().await;
+    continue_as_new(cx, rounds()).await
 }
 
 /// Waits twice for the same signal type.

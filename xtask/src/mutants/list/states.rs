@@ -5,7 +5,7 @@ use super::Mutant;
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "stale_item_kept",
-        saga: "typed",
+        saga: "rounds",
         breaks: "a signal from a state's handle stays in the inbox after the run has left that state",
         file: "saga-core/model/src/decide/inbox/bound_signals.rs",
         right: "!binding.holds(at.run)",
