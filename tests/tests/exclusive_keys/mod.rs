@@ -1,5 +1,6 @@
 //! Exclusive keys, which `exclusive(..)` declares.
 
+pub mod deploys;
 pub mod exclusion;
 pub mod families;
 pub mod long_waits;

@@ -7,6 +7,7 @@ mod deadlock;
 mod holders;
 mod key;
 mod scan;
+mod stale_hold;
 mod stall;
 mod sweep;
 mod uncontended;
@@ -38,7 +39,7 @@ const RIVAL_CHECK: Duration = Duration::from_secs(2);
 pub(super) struct ExclusiveKeyState {
     /// Set when the run first needs its key.
     applicant: Option<Box<Applicant>>,
-    /// The run's hold. Only the run itself gives up an active hold, so this cannot go stale.
+    /// The run's hold. While a worker has the run, only that worker gives up an active hold, so this cannot go stale.
     hold: Option<Hold>,
     /// The wait for the key, if it is due for its review. The next `decide` call consumes this value.
     pub(super) stall: Option<Box<KeyStall>>,
