@@ -3,12 +3,14 @@
 use crate::common::{TABLES, column, connect, count, execute, lose_a_deadlock, start, until_blocked};
 use saga_cluster::MySqlServer;
 use saga_core::decide::State;
+use saga_core::operator::{OperatorClient, Role};
 use saga_core::store::{Refused, StoreError};
 use saga_core::{CancelResult, ClientError, Engine, Handle, RunOutcome, Uncommitted};
 use saga_faults::shop::{Paid, order, worker};
-use saga_faults::{FakeRemote, wait_until};
+use saga_faults::{FakeRemote, person, wait_until};
 use saga_mysql::{MySqlOptions, MySqlStore};
 use sqlx::{AssertSqlSafe, Connection, Executor, MySql, MySqlConnection, Transaction};
+use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -213,8 +215,13 @@ async fn the_loser_of_a_deadlock_can_roll_back_and_reuse_its_connection() {
 async fn a_key_that_was_purged_after_the_snapshot_starts_a_new_run() {
     let shop = Shop::open().await;
     let old = shop.waiting("a").await;
+    old.send(Paid::Cash).await.unwrap();
+    assert!(matches!(old.outcome().await.unwrap(), RunOutcome::Completed(_)));
     let mut tx = shop.begin().await;
-    execute(&shop.server.url(), "DELETE FROM saga_journal; DELETE FROM saga_runs").await;
+    let admin = OperatorClient::new(Arc::new(shop.store.clone())).operator(person("ada", Role::Admin));
+    assert_eq!(admin.purge(Duration::ZERO, "retention").await.unwrap().unwrap(), [old.id()]);
+    // After a pause, the worker looks for its last commit. It must not take the purge for a loss.
+    tokio::time::sleep(Duration::from_millis(400)).await;
 
     let run = shop.place(&mut tx, "a").await.unwrap();
     assert!(run.is_new() && run.id() != old.id());
