@@ -23,6 +23,11 @@ const LIMITS: &[Limit] = &[
         reason: "constant evaluation cannot compare the types of two signals",
     },
     Limit {
+        cases: &["state_with_two_variants_of_one_name"],
+        after: "accept",
+        reason: "a part has one variant for all its steps, so their names cannot clash with another variant",
+    },
+    Limit {
         cases: &["since_a_later_version", "since_without_continues"],
         after: "accept",
         reason: "sagas of different versions may share a part, so any version number may be valid",

@@ -13,8 +13,9 @@ use syn::{Ident, ImplItem, Item};
 /// Names that have a meaning for rustc or `thiserror`, or with which a case imitates a well-known crate.
 const KEPT: &[&str] = &["main", "source", "Uuid", "new_v4"];
 
-/// The arguments of `reveal(..)` that are not parameters. A parameter with the same name is an error.
-const REVEAL_KEYWORDS: &[&str] = &["result", "answers", "published_state"];
+/// The keywords in lists of parameters, as in `reveal(result)` and `undo = refund(output)`. A parameter with the same
+/// name is an error.
+const KEYWORDS: &[&str] = &["result", "answers", "published_state", "output"];
 
 /// The first segments of paths that lead to declared names.
 const OWN_ROOTS: &[&str] = &["crate", "self", "super", "Self", "prelude"];
@@ -77,7 +78,7 @@ impl Renaming {
     pub(crate) fn with_program(&self, source: &str, style: Style, seed: &str) -> Renaming {
         let mut renaming = self.clone();
         syn::parse_file(source).iter().for_each(|file| renaming.visit_file(file));
-        renaming.declared.retain(|(name, _)| !is_reveal_keyword(source, name));
+        renaming.declared.retain(|(name, _)| !is_keyword(source, name));
         renaming.choose_names(source, style, seed, 0)
     }
 
@@ -163,10 +164,11 @@ impl Renaming {
     }
 }
 
-/// Returns whether the program uses this name as a keyword of `reveal(..)`.
-fn is_reveal_keyword(source: &str, name: &str) -> bool {
-    let lists = source.split("reveal(").skip(1).filter_map(|rest| rest.split(')').next());
-    REVEAL_KEYWORDS.contains(&name) && lists.flat_map(|list| list.split(',')).any(|argument| argument.trim() == name)
+/// Returns whether an attribute of the program has this name as a keyword.
+fn is_keyword(source: &str, name: &str) -> bool {
+    let attributes = source.split("#[").skip(1).filter_map(|rest| rest.split(']').next());
+    let mut arguments = attributes.flat_map(|attribute| attribute.split(['(', ',', ')']));
+    KEYWORDS.contains(&name) && arguments.any(|argument| argument.trim() == name)
 }
 
 fn ends_with(trees: &[TokenTree], punctuation: &str) -> bool {
