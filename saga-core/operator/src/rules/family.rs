@@ -9,7 +9,7 @@ use saga_engine::ClientError;
 use saga_model::contract::Reversibility;
 use saga_model::decide::{Plan, Planned, preview};
 use saga_model::definition::{Promise, StoredDefinition, Values};
-use saga_model::journal::{Run, RunPhase};
+use saga_model::journal::Run;
 use saga_model::run::{CallNumber, RunId};
 use saga_store::{Refused, RunRow, rules};
 use std::collections::VecDeque;
@@ -70,8 +70,7 @@ impl Member {
 
     /// Returns the `no_undo` steps that this run or its future children may still send before its parent undoes it.
     fn may_still_keep(&self) -> Vec<&String> {
-        let is_running = self.run.phase == RunPhase::Forward && self.run.held.is_none();
-        if !is_running {
+        if !self.run.is_body_running() {
             return Vec::new();
         }
         let steps = self.definition.iter().flat_map(|definition| &definition.steps);

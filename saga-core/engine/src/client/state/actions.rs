@@ -15,7 +15,7 @@ use crate::client::error::{ClientError, ClientFuture};
 use crate::runtime::polling::StorePoller;
 use crate::storage::{bindings, codec};
 use saga_model::decide::{Binding, Command, Item, answered_wait};
-use saga_model::journal::{CallState, Entry, Run, RunPhase, WaitKind, WaitName, WaitState};
+use saga_model::journal::{CallState, Entry, Run, WaitKind, WaitName, WaitState};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{Refused, RunRow};
@@ -168,7 +168,7 @@ impl Current {
     fn goes_forward(&self) -> bool {
         let has_unread_cancel = self.unread.iter().any(|unread| matches!(unread.item.command, Command::Cancel { .. }));
         let is_cancelled = (self.run.cancel.is_some() || has_unread_cancel) && !self.run.past_pivot();
-        self.run.phase == RunPhase::Forward && self.run.held.is_none() && !is_cancelled
+        self.run.is_body_running() && !is_cancelled
     }
 
     /// Returns whether nothing that precedes the unread item `number` can move the run: no timer, and no other item.

@@ -9,7 +9,7 @@
 
 use crate::decide::{Next, Situation};
 use crate::definition::Definition;
-use crate::journal::{Entry, Run, RunPhase, StepState};
+use crate::journal::{Entry, Run, StepState};
 use crate::run::Timestamp;
 
 /// Returns the entry that shortens the run's deadline, if the rules above call for one.
@@ -44,7 +44,7 @@ fn follows_current_code(at: &Situation<'_>) -> bool {
 /// Returns whether a deadline could still stop the run's forward work. A run that catches up after a restore keeps its
 /// deadline until it has caught up.
 fn may_get_new_deadline(run: &Run) -> bool {
-    run.phase == RunPhase::Forward && !run.past_pivot() && run.held.is_none() && run.active_recovery().is_none()
+    run.is_body_running() && !run.past_pivot() && run.active_recovery().is_none()
 }
 
 /// Returns the last time at which the undo of a step or a child can start, if it has an undo window.

@@ -30,7 +30,7 @@ fn preconditions(at: &Situation<'_>, next: &Next) -> Precondition {
         return Ok(());
     }
     let Some(state) = at.run.active_recovery() else { return Ok(()) };
-    if !is_body_running(at) {
+    if !at.run.is_body_running() {
         return Ok(());
     }
     match next {
@@ -47,11 +47,6 @@ fn preconditions(at: &Situation<'_>, next: &Next) -> Precondition {
     }
 }
 
-/// Returns whether the body still makes the run's choices: the run neither unwinds nor waits for its parent.
-fn is_body_running(at: &Situation<'_>) -> bool {
-    at.run.phase == RunPhase::Forward && at.run.held.is_none()
-}
-
 fn before_entry(at: &Situation<'_>, state: &CatchUp, role: Role<'_>) -> Precondition {
     match role {
         Role::StartsAttempt { call, phase: Phase::Undo } => before_undo(at, state, call),
@@ -59,7 +54,7 @@ fn before_entry(at: &Situation<'_>, state: &CatchUp, role: Role<'_>) -> Precondi
             lookups::vouch_for_outcome(at, state, false)
         }
         // All other rules are about the choices of the body.
-        _ if !is_body_running(at) => Ok(()),
+        _ if !at.run.is_body_running() => Ok(()),
 
         Role::StartsAttempt { call, phase: Phase::Forward } => {
             if at.run.is_in_doubt_only_from_restore(call) {

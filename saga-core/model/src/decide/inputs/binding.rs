@@ -3,7 +3,7 @@
 //! A page shows that invoice 1 waits for its approval, and two people click "Approve". The second signal must not
 //! approve invoice 2. Each signal is therefore *bound* to the wait that its sender saw.
 
-use crate::journal::{Run, RunPhase};
+use crate::journal::Run;
 use crate::run::{CallNumber, RunId};
 use serde::{Deserialize, Serialize};
 
@@ -19,7 +19,6 @@ pub struct Binding {
 impl Binding {
     /// Returns whether the run is still at that wait.
     pub fn holds(self, run: &Run) -> bool {
-        let goes_forward = run.phase == RunPhase::Forward && run.held.is_none();
-        self.run == run.id && goes_forward && run.open_waits().any(|(open, _)| open == self.call)
+        self.run == run.id && run.is_body_running() && run.open_waits().any(|(open, _)| open == self.call)
     }
 }

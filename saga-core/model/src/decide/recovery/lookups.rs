@@ -9,7 +9,7 @@ use crate::contract::{Defaults, OnUnknown, StepContract};
 use crate::decide::attempts::takeover::after_lost_request;
 use crate::decide::{CRASH_LIMIT, Situation, start};
 use crate::definition::NodeSet;
-use crate::journal::{CatchUp, Look, Phase, RecoveryEvent, RunPhase, StepState};
+use crate::journal::{CatchUp, Look, Phase, RecoveryEvent, StepState};
 use crate::recovery::Concern;
 use crate::run::CallNumber;
 
@@ -53,8 +53,7 @@ pub(super) fn ask_about_nodes(at: &Situation<'_>, state: &CatchUp, concern: Conc
 
 /// Passes once no check is left that could show where the lost execution has stopped.
 fn finish(at: &Situation<'_>, state: &CatchUp) -> Precondition {
-    let goes_forward = at.run.phase == RunPhase::Forward && at.run.held.is_none();
-    if !is_enabled(at) || !goes_forward {
+    if !is_enabled(at) || !at.run.is_body_running() {
         return Ok(());
     }
     // A cancel is repeated just after the start of its order, for example, while the first step is being looked up.

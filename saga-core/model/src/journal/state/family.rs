@@ -20,6 +20,12 @@ pub(crate) struct Inherited {
 }
 
 impl Run {
+    /// Returns whether the body still makes the run's choices: the run neither unwinds nor waits for its parent.
+    #[doc(hidden)]
+    pub fn is_body_running(&self) -> bool {
+        self.phase == RunPhase::Forward && self.held.is_none()
+    }
+
     /// Returns the parent if this run has completed and is waiting to be released.
     pub fn waits_for_parent(&self) -> Option<Parent> {
         let is_held = self.held.is_some() && self.phase == RunPhase::Forward;
