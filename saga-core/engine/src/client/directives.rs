@@ -54,16 +54,7 @@ impl Client {
     /// Returns the directives in a run's inbox, with their item numbers.
     #[doc(hidden)]
     pub async fn directives(&self, id: RunId) -> Result<Vec<(u64, Directive)>, ClientError> {
-        let mut directives = Vec::new();
-        let mut after = 0;
-        loop {
-            let page = self.store.inbox(id, after, limits::LONGEST_BATCH).await?;
-            directives.extend(page.iter().filter_map(|stored| self.decode_directive(stored)));
-            match page.last() {
-                Some(last) if page.len() >= limits::LONGEST_BATCH as usize => after = last.number,
-                _ => return Ok(directives),
-            }
-        }
+        Ok(self.inbox_items(id).await?.iter().filter_map(|stored| self.decode_directive(stored)).collect())
     }
 
     /// Returns the number of an inbox item and its directive, or `None` if it is unreadable or not a directive.

@@ -36,8 +36,8 @@ use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::blobs::{Blob, BlobError, BlobReader, Blobs};
 use saga_store::{
-    DefinitionRow, InboxKind, InboxPost, Page, Refused, ReviewRow, RunFilter, RunQuery, RunRow, Store, StoreError,
-    Write, Written, after,
+    DefinitionRow, InboxItem, InboxKind, InboxPost, Page, Refused, ReviewRow, RunFilter, RunQuery, RunRow, Store,
+    StoreError, Write, Written, after, limits,
 };
 use std::fmt;
 use std::sync::Arc;
@@ -233,6 +233,20 @@ impl Client {
         note: &str,
     ) -> Result<InboxPost, ClientError> {
         Ok(InboxPost { note: note.to_owned(), ..codec::inbox_post(run, kind, command, by, &self.encoding)? })
+    }
+
+    /// Returns all the items in a run's inbox, in order.
+    async fn inbox_items(&self, run: RunId) -> Result<Vec<InboxItem>, ClientError> {
+        let mut items: Vec<InboxItem> = Vec::new();
+        loop {
+            let after = items.last().map_or(0, |last| last.number);
+            let page = self.store.inbox(run, after, limits::LONGEST_BATCH).await?;
+            let is_last_page = page.len() < limits::LONGEST_BATCH as usize;
+            items.extend(page);
+            if is_last_page {
+                return Ok(items);
+            }
+        }
     }
 
     /// Posts an item to a run's inbox, and returns its number.

@@ -211,18 +211,12 @@ impl Client {
 
     async fn read_unread(&self, run: RunId) -> Result<Vec<Unread>, ClientError> {
         let encoding = self.encoding().clone().lenient();
-        let mut unread: Vec<Unread> = Vec::new();
-        loop {
-            let after = unread.last().map_or(0, |last| last.item.number);
-            let page = self.store.inbox(run, after, LONGEST_BATCH).await?;
-            for stored in &page {
-                let (item, binding) = bindings::decode(stored, &encoding)?;
-                unread.push(Unread { item, arrived: stored.at, binding });
-            }
-            if page.len() < LONGEST_BATCH as usize {
-                return Ok(unread);
-            }
+        let mut unread = Vec::new();
+        for stored in self.inbox_items(run).await? {
+            let (item, binding) = bindings::decode(&stored, &encoding)?;
+            unread.push(Unread { item, arrived: stored.at, binding });
         }
+        Ok(unread)
     }
 
     /// Returns whether an entry after the sequence number `after` dismisses the inbox item `number`.
