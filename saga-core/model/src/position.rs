@@ -40,7 +40,10 @@ pub enum Position {
 impl Position {
     /// Returns the position of a run. The run may have another version than `states`.
     pub fn of(run: &Run, states: &States) -> Position {
-        Position::of_each([run], states)[0]
+        match outside_body(run) {
+            Some(position) => position,
+            None => Position::of_each([run], states)[0],
+        }
     }
 
     /// Like [`Position::of`] for many runs, which share the work of building the saga's graph.
@@ -49,21 +52,22 @@ impl Position {
         let success_edges = states.definition.success_edges();
         let graph = Graph::of(&definition, &success_edges);
         let variants = states.variants();
-        runs.into_iter().map(|run| position(run, &graph, &variants)).collect()
+        let position = |run| outside_body(run).unwrap_or_else(|| of_current_calls(run, &graph, &variants));
+        runs.into_iter().map(position).collect()
     }
 }
 
-/// `variants` has the variant of each node of `graph` that has one.
-fn position(run: &Run, graph: &Graph<'_>, variants: &BTreeMap<usize, usize>) -> Position {
+/// Returns the position of a run that is not in its body, and so does not depend on the saga's graph.
+fn outside_body(run: &Run) -> Option<Position> {
     match run.ended() {
-        Some(End::Completed { .. }) => Position::Completed,
-        Some(End::Refused { .. }) => Position::Refused,
-        Some(End::Cancelled) => Position::Cancelled,
-        Some(End::Abandoned { .. }) => Position::Abandoned,
-        None if run.open_review().is_some() => Position::InReview,
-        None if run.cause.is_some() => Position::Unwinding,
-        None if run.held.is_some() => Position::Completed,
-        None => of_current_calls(run, graph, variants),
+        Some(End::Completed { .. }) => Some(Position::Completed),
+        Some(End::Refused { .. }) => Some(Position::Refused),
+        Some(End::Cancelled) => Some(Position::Cancelled),
+        Some(End::Abandoned { .. }) => Some(Position::Abandoned),
+        None if run.open_review().is_some() => Some(Position::InReview),
+        None if run.cause.is_some() => Some(Position::Unwinding),
+        None if run.held.is_some() => Some(Position::Completed),
+        None => None,
     }
 }
 
@@ -81,7 +85,8 @@ fn current_calls(run: &Run) -> BTreeSet<CallNumber> {
     BTreeSet::from_iter(last)
 }
 
-/// Returns the first variant to which one of the run's [current calls](current_calls) belongs.
+/// Returns the first variant to which one of the run's [current calls](current_calls) belongs. `variants` has the
+/// variant of each node of `graph` that has one.
 fn of_current_calls(run: &Run, graph: &Graph<'_>, variants: &BTreeMap<usize, usize>) -> Position {
     let current = current_calls(run);
     if current.is_empty() {

@@ -200,13 +200,15 @@ impl Client {
     /// Reads the row of a run, and then the rest. While that row is unchanged, so is the rest.
     async fn read_with_row(&self, run: RunId) -> Result<(RunRow, Current), ClientError> {
         let row = self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
-        Ok((row, self.read_current(run).await?))
+        let current = Current { unread: self.read_unread(run).await?, run: self.load_without_payloads(&row).await? };
+        Ok((row, current))
     }
 
     async fn read_current(&self, run: RunId) -> Result<Current, ClientError> {
         // Read the inbox first, so that an item that is consumed in between is seen twice instead of missed.
         let unread = self.read_unread(run).await?;
-        Ok(Current { run: self.load_without_payloads(run).await?, unread })
+        let row = self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
+        Ok(Current { run: self.load_without_payloads(&row).await?, unread })
     }
 
     async fn read_unread(&self, run: RunId) -> Result<Vec<Unread>, ClientError> {

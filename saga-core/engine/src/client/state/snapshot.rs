@@ -62,7 +62,7 @@ impl UntypedHandle {
                 if let Some(position) = position_of_row(&row) {
                     return Ok(StateSnapshot { handle, run: row.run, position, calls: 0, waits: Vec::new() });
                 }
-                let run = self.client.load_without_payloads(row.run).await?;
+                let run = self.client.load_without_payloads(&row).await?;
                 // The turn has ended since its row was read.
                 if run.next_turn.is_some() {
                     row = self.row().await?;
@@ -101,13 +101,12 @@ impl StateSnapshot {
 }
 
 impl Client {
-    /// Loads a run without its blobs, and even if its payloads cannot be decoded.
-    pub(super) async fn load_without_payloads(&self, id: RunId) -> Result<Run, ClientError> {
-        let row = self.store.run(id).await?.ok_or(Refused::NoSuchRun(id))?;
-        match codec::load_many(&*self.store, self.encoding(), &[row]).await?.pop().flatten() {
+    /// Loads a run without its blobs, and even if its payloads cannot be decoded. The run is at least as new as `row`.
+    pub(super) async fn load_without_payloads(&self, row: &RunRow) -> Result<Run, ClientError> {
+        match codec::load_many(&*self.store, self.encoding(), std::slice::from_ref(row)).await?.pop().flatten() {
             Some(run) => Ok(run),
             // This fails with the reason why the journal is unreadable.
-            None => self.inspect(id).await,
+            None => self.inspect(row.run).await,
         }
     }
 }
