@@ -2,8 +2,7 @@
 
 use super::families::book;
 use crate::harness::{Go, Harness, let_workers_run, outcome};
-use saga_core::store::{Page, Store};
-use saga_core::time::{hours, seconds};
+use saga_core::time::seconds;
 use saga_core::{Client, PlainFailure, RunOutcome, Saga, child, saga, signal, sleep};
 
 /// Defines the sagas of one release. The arguments are the child's parameter, and optionally `exclusive`.
@@ -51,8 +50,8 @@ async fn a_child_that_completed_on_an_old_worker_does_not_block_its_sibling() {
 
     let _engine = new_worker().await.unwrap();
     run.send(Go).await.unwrap();
-    tokio::time::sleep(hours(3)).await;
-    assert_eq!(harness.store.reviews(false, Page::first(10)).await.unwrap(), []);
-    assert_eq!(outcome!(run), RunOutcome::Completed(()));
+    tokio::time::sleep(seconds(50)).await;
     assert_eq!(harness.remote.notes(), ["a(", ")", "b(", ")"]);
+    tokio::time::sleep(seconds(100)).await;
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
 }

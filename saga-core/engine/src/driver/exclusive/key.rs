@@ -10,6 +10,7 @@
 //! so the registers need no expiry, and any worker may remove those of a run that has ended.
 
 use super::holders::{Hold, Holders, Member};
+use super::stale_hold;
 use crate::runtime::run_waker::RunWaker;
 use crate::runtime::shared::Shared;
 use saga_model::decide::directive::Directive;
@@ -218,7 +219,8 @@ impl ExclusiveKey<'_> {
         Ok((text, holders.unwrap_or_default()))
     }
 
-    /// Removes the holders that have ended, applies `change`, and wakes the runs that this unblocks, except `me`.
+    /// Brings the holders up to date with their runs, applies `change`, and wakes the runs that this unblocks, except
+    /// `me`.
     pub(super) async fn update(&self, me: Option<RunId>, change: impl Fn(&mut Holders)) -> Result<Holders, StoreError> {
         Ok(self.update_and_wake(me, change).await?.0)
     }
@@ -233,6 +235,7 @@ impl ExclusiveKey<'_> {
             let (text, before) = self.read().await?;
             let mut holders = before.clone();
             self.remove_ended(&mut holders).await?;
+            stale_hold::retain_completed(self.shared, &mut holders, me).await?;
             change(&mut holders);
             let promoted = holders.promote();
             if holders == before {

@@ -4,41 +4,43 @@
 //! has marked the hold as retained, and no worker loads the child again before its parent ends. Its sibling would wait
 //! for good.
 
-use super::holders::{Hold, Holders, Member};
-use super::key::ExclusiveKey;
+use super::holders::{Hold, Holder, Holders};
+use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use saga_model::decide::State;
-use saga_store::{RunRow, StoreError};
+use saga_model::run::RunId;
+use saga_store::StoreError;
 
-/// Marks the hold of `blocker` as retained if that run has completed and no worker has it. Returns whether it has.
+/// Marks the holds of the children that have completed as retained. `me` is known not to be one of them.
 ///
-/// `holders` must have been read before `row`. A worker that claims the child for an undo changes the holders first, so
-/// the update cannot take the key from it.
-pub(super) async fn retain(
-    key: &ExclusiveKey<'_>,
-    holders: &Holders,
-    blocker: &Member,
-    row: &RunRow,
-) -> Result<bool, StoreError> {
-    let is_active_child = !blocker.ancestors.is_empty() && holders.hold_of(blocker.run) == Some(Hold::Active);
+/// A worker that claims such a child for an undo changes the register first. A compare-and-swap of `holders` therefore
+/// cannot take the key from it.
+pub(super) async fn retain_completed(
+    shared: &Shared,
+    holders: &mut Holders,
+    me: Option<RunId>,
+) -> Result<(), StoreError> {
+    let is_active_child = |holder: &&Holder| holder.hold == Hold::Active && !holder.member.ancestors.is_empty();
+    let children = Vec::from_iter(holders.iter().filter(is_active_child).map(|holder| holder.member.clone()));
+    for child in children {
+        if Some(child.run) != me && has_completed(shared, child.run).await? {
+            holders.set(&child, Hold::Retained);
+        }
+    }
+    Ok(())
+}
+
+/// Returns whether a child waits for its parent, and no worker has it.
+async fn has_completed(shared: &Shared, child: RunId) -> Result<bool, StoreError> {
+    let Some(row) = shared.store.run(child).await? else { return Ok(false) };
     // The row of a completed child says that it can no longer be cancelled.
     let may_have_completed = row.state == State::Waiting && row.past_pivot && row.worker.is_none();
-    if !is_active_child || !may_have_completed {
+    if !may_have_completed {
         return Ok(false);
     }
-    let child = match codec::load(&*key.shared.store, &key.shared.encoding, blocker.run).await {
-        Ok(child) => child,
-        Err(LoadError::Store(error)) => return Err(error),
-        Err(_) => return Ok(false),
-    };
-    if child.length != row.length || child.waits_for_parent().is_none() {
-        return Ok(false);
+    match codec::load(&*shared.store, &shared.encoding, child).await {
+        Ok(run) => Ok(run.length == row.length && run.waits_for_parent().is_some()),
+        Err(LoadError::Store(error)) => Err(error),
+        Err(_) => Ok(false),
     }
-    let retain_if_unchanged = |current: &mut Holders| {
-        if current == holders {
-            current.set(blocker, Hold::Retained);
-        }
-    };
-    let updated = key.update(None, retain_if_unchanged).await?;
-    Ok(updated.hold_of(blocker.run) == Some(Hold::Retained))
 }

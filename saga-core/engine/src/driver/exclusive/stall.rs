@@ -3,9 +3,9 @@
 //! A queue that stands still is one problem, so only the run at its front reports it. The runs of a deadlock report it
 //! from any place in the queue, because only a decision about one of them ends it.
 
+use super::deadlock;
 use super::holders::{Holders, Member};
 use super::key::ExclusiveKey;
-use super::{deadlock, stale_hold};
 use crate::runtime::shared::Shared;
 use saga_model::decide::{KeyStall, State, key_review_time, long_waits};
 use saga_model::journal::Run;
@@ -41,9 +41,6 @@ pub(super) async fn examine(
     let holders = key.holders().await?;
     let Some(blocker) = holders.blocker(me) else { return Ok(Verdict::Wait) };
     let Some(row) = shared.store.run(blocker.run).await? else { return Ok(Verdict::Wait) };
-    if blocker.family() == me.family() && stale_hold::retain(key, &holders, blocker, &row).await? {
-        return Ok(Verdict::Wait);
-    }
     let mut stall = KeyStall {
         wait: deadlock::wait_at(key, name, me, blocker),
         held_since: held_since(shared, oldest_rival(&holders, me, blocker)).await?,

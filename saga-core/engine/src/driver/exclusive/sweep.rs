@@ -89,7 +89,7 @@ async fn sweep_key(key: &ExclusiveKey<'_>, entries: &[Register], ended: &HashSet
         }
     }
 
-    // An update without a change still removes the holders that have ended.
+    // An update without a change still brings the holders up to date.
     let holders = key.update(None, |_| ()).await?;
     let Some(next) = key.next(&holders).await? else { return Ok(()) };
     let Some(row) = key.shared.store.run(next).await? else { return Ok(()) };
