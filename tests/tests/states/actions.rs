@@ -180,7 +180,7 @@ async fn a_signal_for_one_turn_does_not_reach_the_same_wait_of_the_next() {
     let page = expect_state!(stalling(&harness.store, &run).await, SeasonState::WaitForGo);
     engine.stop(seconds(1)).await;
 
-    // Both signals are in the inbox when the worker returns.
+    // The post stalls, so it follows the other signal. Both are in the inbox when the worker returns.
     let restarts = async {
         tokio::time::sleep(seconds(1)).await;
         run.send(Go).await.unwrap();
@@ -272,6 +272,29 @@ async fn a_handle_answers_without_a_worker() {
     assert_eq!(outcome!(runs[0]), RunOutcome::Completed(1));
     assert!(matches!(outcome!(runs[1]), RunOutcome::Cancelled(_)));
     assert_eq!(outcome!(runs[2]), RunOutcome::Refused(Refusal::Expired));
+}
+
+#[tokio::test(start_paused = true)]
+async fn after_an_unread_signal_of_the_run_a_cancel_applies_and_a_signal_waits_for_a_worker() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<order>().start().await.unwrap();
+    let client = Client::new(harness.store.clone());
+    let (cancelled, approved) = (client.start(order(1)).await.unwrap(), client.start(order(2)).await.unwrap());
+    let_workers_run().await;
+    engine.stop(seconds(1)).await;
+    cancelled.send(Decision::Approve).await.unwrap();
+    approved.send(Decision::Approve).await.unwrap();
+
+    expect_state!(cancelled, OrderState::WaitForDecision).cancel("bob", "wrong size").await.unwrap();
+    let page = expect_state!(approved, OrderState::WaitForDecision);
+    let mut rejection = page.send(Decision::Reject);
+    assert!(tokio::time::timeout(hours(1), &mut rejection).await.is_err(), "it did not wait for a worker");
+
+    let _engine = harness.worker().saga::<order>().start().await.unwrap();
+    assert_moved_on(rejection.await);
+    tokio::time::sleep(days(2)).await;
+    assert_eq!(outcome!(cancelled), RunOutcome::Cancelled("cancelled by bob: wrong size".to_owned()));
+    assert_eq!(outcome!(approved), RunOutcome::Completed(2));
 }
 
 /// Posts an item as another program would, without the checks of a client.
