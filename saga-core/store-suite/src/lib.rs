@@ -13,6 +13,7 @@ mod creation;
 mod decisions;
 mod due;
 mod extras;
+mod features;
 mod fencing;
 mod format;
 mod inbox;
@@ -41,6 +42,7 @@ mod workers;
 pub use bench::Bench;
 pub use minimal_store::MinimalStore;
 
+use features::Feature;
 use saga_model::run::Timestamp;
 use saga_store::{ManualClock, OperatorStore, Store};
 use std::pin::Pin;
@@ -96,8 +98,8 @@ pub struct Case {
     pub moves_clock: bool,
     /// Whether the case requires [`Fresh::with_operators`].
     pub asks_operators: bool,
-    /// Returns whether a store has the optional capability that the case tests.
-    applies: fn(&Fresh) -> bool,
+    /// The optional feature that the case tests, if any.
+    feature: Option<Feature>,
     run: for<'a> fn(&'a Bench) -> CaseFuture<'a>,
 }
 
@@ -123,7 +125,7 @@ macro_rules! cases {
                 name: $name,
                 expected: &[$($line),*],
                 asks_operators: false,
-                applies: |_| true,
+                feature: None,
                 moves_clock: [$(stringify!($needs),)? ""][0] == "clock",
                 run: |bench| Box::pin($run(bench $($(, $argument)*)?)),
             }),*]
@@ -134,12 +136,11 @@ use cases;
 
 /// Returns all cases.
 pub fn suite() -> Vec<Case> {
-    let only_if = |applies: fn(&Fresh) -> bool, cases: Vec<Case>| -> Vec<Case> {
-        cases.into_iter().map(|case| Case { applies, ..case }).collect()
+    let only_if = |feature: Feature, cases: Vec<Case>| -> Vec<Case> {
+        cases.into_iter().map(|case| Case { feature: Some(feature), ..case }).collect()
     };
     let for_operators =
         |cases: Vec<Case>| cases.into_iter().map(|case| Case { asks_operators: true, ..case }).collect();
-    let has_state = |fresh: &Fresh| fresh.operators.as_ref().is_some_and(|store| store.operator_state().is_some());
     [
         creation::cases(),
         fencing::cases(),
@@ -159,17 +160,17 @@ pub fn suite() -> Vec<Case> {
         time::cases(),
         lists::cases(),
         batches::cases(),
-        only_if(|fresh| fresh.store.operations().is_some(), extras::cases()),
-        only_if(|fresh| fresh.store.operations().is_some(), queue_position::cases()),
-        only_if(|fresh| fresh.store.operations().is_some(), conditional_posts::cases()),
-        only_if(|fresh| fresh.store.schedules().is_some(), schedules::cases()),
-        only_if(|fresh| fresh.store.registers().is_some(), for_operators(registers::cases())),
-        only_if(|fresh| fresh.store.deduplication().is_some(), for_operators(retention::cases())),
+        only_if(Feature::Operations, extras::cases()),
+        only_if(Feature::Operations, queue_position::cases()),
+        only_if(Feature::ConditionalPosts, conditional_posts::cases()),
+        only_if(Feature::Schedules, schedules::cases()),
+        only_if(Feature::Registers, for_operators(registers::cases())),
+        only_if(Feature::Deduplication, for_operators(retention::cases())),
         for_operators(operators::cases()),
         pagination::cases(),
         for_operators(search_terms::cases()),
         for_operators(access::cases()),
-        only_if(has_state, for_operators(operator_state::cases())),
+        only_if(Feature::OperatorState, for_operators(operator_state::cases())),
     ]
     .concat()
 }
@@ -187,7 +188,11 @@ async fn run_cases<F: Future<Output = Fresh>>(
     for case in cases {
         let fresh = fresh().await;
         let has_operators = fresh.operators.is_some() || !case.asks_operators;
-        if has_operators && (case.applies)(&fresh) && (fresh.clock.is_some() || !case.moves_clock) {
+        let has_feature = match case.feature {
+            Some(feature) => feature.is_offered_by(&fresh).await,
+            None => true,
+        };
+        if has_operators && has_feature && (fresh.clock.is_some() || !case.moves_clock) {
             outputs.push((case, case.answer(fresh).await));
         }
     }

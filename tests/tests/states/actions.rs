@@ -5,14 +5,14 @@ use super::{OrderState, expect_state, order};
 use crate::fixtures::{Act, Decision, FakeRemote, Refusal, RemoteError};
 use crate::harness::{Failed, Go, Harness, assert_done, assert_refused, charge, let_workers_run, outcome};
 use saga_core::decide::Command;
-use saga_core::store::conformance::MinimalStore;
-use saga_core::store::{InboxKind, InboxPost, MemoryStore, Store, StoreFuture, Write};
+use saga_core::store::conformance::{Fresh, MinimalStore, answers};
+use saga_core::store::{InboxKind, InboxPost, MemoryStore, Store, StoreFuture, VirtualClock, Write};
 use saga_core::time::{days, hours, seconds};
 use saga_core::{
     CancelResult, Client, ClientError, Handle, Payload, RunId, RunOutcome, Saga, SagaType, Signal, StepCx, all,
     answer_request, first, journal, request, saga, signal, step,
 };
-use saga_faults::intercept::{InterceptedStore, Interceptor};
+use saga_faults::intercept::{FallbackCommits, InterceptedStore, Interceptor};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -169,6 +169,15 @@ async fn a_store_without_conditional_posts_refuses_a_cancel_and_names_the_method
     let error = expect_state!(minimal, FilmState::WaitForGo).cancel("anna", "enough").await.unwrap_err();
     assert!(error.to_string().contains("it must implement `Store::post_if_unchanged`"), "{error}");
     assert!(!run.status().await.unwrap().cancel_requested);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_store_suite_checks_the_conditional_posts_of_a_store_without_the_kernel() {
+    let cases = answers(async || {
+        let memory = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
+        Fresh::new(InterceptedStore::new(memory, Arc::new(FallbackCommits)))
+    });
+    assert!(cases.await.iter().any(|(name, _)| name.starts_with("a conditional post")));
 }
 
 #[tokio::test(start_paused = true)]
