@@ -78,6 +78,7 @@ fn random_schedules_keep_the_invariants_and_match_the_golden_trace() {
         "state-send",
         "state-cancel",
         "stale-send",
+        "stale-cancel",
     ];
     assert!(expected.iter().all(|event| events.contains(event)), "only these events occurred: {events:?}");
 }

@@ -77,6 +77,7 @@ pub(crate) enum Kind {
     StateSend,
     StateCancel,
     StaleSend,
+    StaleCancel,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -142,6 +143,7 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::StateSend, "state-send", 3, COUNTED),
     (Kind::StateCancel, "state-cancel", 1, COUNTED),
     (Kind::StaleSend, "stale-send", 3, COUNTED),
+    (Kind::StaleCancel, "stale-cancel", 1, COUNTED),
 ];
 
 /// The entry of one kind in [`KINDS`].

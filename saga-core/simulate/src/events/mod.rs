@@ -195,7 +195,7 @@ async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), Cl
         Kind::Answer | Kind::AnswerLate => messages::answer(context, run, event).await,
         Kind::Resend => messages::resend(context, run).await,
         Kind::UnreadableSignal | Kind::UnreadableFromProgram => messages::send_unreadable(context, run, event).await,
-        Kind::StateSend | Kind::StateCancel => states::use_handle(context, run, event).await,
+        Kind::StateSend | Kind::StateCancel | Kind::StaleCancel => states::use_handle(context, runs, run, event).await,
         Kind::StaleSend => states::post_stale(context, runs, run, event).await,
         Kind::Archive => archive::perform(context, runs).await,
         _ => reports::perform(context, run, event).await,

@@ -1,6 +1,7 @@
 //! Signals and cancels from the handles of a typed state. They occur only in a saga that declares `state`.
 //!
 //! A *stale* signal is one that the run reads after its wait has ended, as when it arrived just after the timeout.
+//! A stale cancel comes from a handle that was read in the run's previous state.
 
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
@@ -42,7 +43,20 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<
     if can_cancel {
         events.push(run.event(Kind::StateCancel));
     }
+    if previous_state(context, runs, run).is_some() {
+        events.push(run.event(Kind::StaleCancel));
+    }
     events
+}
+
+/// Returns the turn and the number of calls that a handle saw just before the latest step, wait or child started. If
+/// this turn has none yet, that is the end of the previous turn.
+fn previous_state(context: &Context, runs: &Runs, run: &RunSnapshot) -> Option<(RunId, usize)> {
+    if let Some(latest) = run.calls.iter().rposition(|call| !matches!(call, CallState::Value(_))) {
+        return Some((run.id, latest));
+    }
+    let turn = runs.by_id(run.previous_turn?)?;
+    if context.is_archived(turn.id) { None } else { Some((turn.id, turn.calls.len())) }
 }
 
 /// Returns the latest wait for a signal that has ended in this turn, or else in the previous one.
@@ -61,10 +75,19 @@ fn last_ended_wait<'a>(runs: &'a Runs, run: &RunSnapshot) -> Option<(RunId, Call
 }
 
 /// Reads the state of the run, and sends a signal or a cancel as its handle does.
-pub(super) async fn use_handle(context: &Context, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
+pub(super) async fn use_handle(
+    context: &Context,
+    runs: &Runs,
+    run: &RunSnapshot,
+    event: Event,
+) -> Result<(), ClientError> {
     let Some(states) = states_of(context, run) else { return Ok(()) };
     let handle = context.operators.client.untyped_run(states.definition, run.id).await?;
-    let snapshot = handle.snapshot(states).await?;
+    let mut snapshot = handle.snapshot(states).await?;
+    if event.kind == Kind::StaleCancel {
+        let Some(previous) = previous_state(context, runs, run) else { return Ok(()) };
+        (snapshot.run, snapshot.calls) = previous;
+    }
     let result = if event.kind == Kind::StateSend {
         send(context, &snapshot, event).await
     } else {

@@ -168,7 +168,7 @@ fn misuse_of_signal(signal: BoundSignal, turn: &RunSnapshot, entries: &[Entry]) 
     }
 }
 
-/// Returns whether the run has completed, or has started another step, wait or child before it took the cancel.
+/// Returns whether the run has started another step, wait or child before it took the cancel, or was not stopped by it.
 fn has_outrun(cancel: StateCancel, run: &RunSnapshot, entries: &[Entry]) -> bool {
     let starts_later_call = |entry: &Entry| {
         let starts =
@@ -176,5 +176,8 @@ fn has_outrun(cancel: StateCancel, run: &RunSnapshot, entries: &[Entry]) -> bool
         starts && entry.call().is_some_and(|call| call.0 as usize >= cancel.calls)
     };
     let mut before_cancel = entries.iter().take_while(|entry| entry.inbox_item() != Some(cancel.item));
-    run.row.state == State::Completed || before_cancel.any(starts_later_call)
+    let is_stopped = run.cause.is_some() || run.row.state == State::Abandoned;
+    let can_still_stop = run.is_body_running() && !run.past_pivot();
+    let has_escaped = run.row.state == State::Completed || !(is_stopped || can_still_stop);
+    has_escaped || before_cancel.any(starts_later_call)
 }

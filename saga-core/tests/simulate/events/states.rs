@@ -58,7 +58,7 @@ pub async fn race(cx: &mut Saga) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-const EVENTS: &[&str] = &["state-send", "state-cancel", "stale-send"];
+const EVENTS: &[&str] = &["state-send", "state-cancel", "stale-send", "stale-cancel"];
 
 #[test]
 fn a_handle_acts_only_on_its_own_state_in_the_loop_of_a_child() {

@@ -12,6 +12,14 @@ pub(super) const MUTANTS: &[Mutant] = &[
         wrong: "!binding.holds(at.run) && !MUTANT",
     },
     Mutant {
+        name: "cancel_outlives_its_state",
+        saga: "typed",
+        breaks: "a cancel from a state's handle still applies at the next step",
+        file: "saga-core/engine/src/client/state/actions.rs",
+        right: "can_stop && !has_moved_on &&",
+        wrong: "can_stop && (!has_moved_on || MUTANT) &&",
+    },
+    Mutant {
         name: "unwind_shown_as_a_step",
         saga: "typed",
         breaks: "the typed state of a run that unwinds is its last step",
