@@ -355,9 +355,11 @@ async fn the_status_shows_a_cancel_before_the_run_has_stopped() {
     let_workers_run().await;
     expect_state!(run, OrderState::Charge).cancel("anna", "wrong size").await.unwrap();
 
-    let status = run.status().await.unwrap();
+    let mut status = run.status().await.unwrap();
     assert!(status.cancel_requested && !status.cancellable, "{status:?}");
     assert_eq!(status.unconsumed_signals, 0);
+    status.until = Some(status.updated);
+    assert!(status.to_string().ends_with("); a cancel was accepted"), "{status}");
 }
 
 #[derive(Debug, Serialize, Deserialize, Signal)]

@@ -234,9 +234,6 @@ impl fmt::Display for Status {
                 write!(f, "; {error}")?;
             }
         }
-        if self.cancel_requested && !self.state.is_terminal() {
-            f.write_str("; a cancel was accepted")?;
-        }
         if let Some(until) = self.until {
             let label = if self.retrying.is_empty() {
                 "until"
@@ -247,6 +244,9 @@ impl fmt::Display for Status {
                 "the run continues at"
             };
             write!(f, " ({label} {until})")?;
+        }
+        if self.cancel_requested && !self.state.is_terminal() {
+            f.write_str("; a cancel was accepted")?;
         }
         if self.unconsumed_signals > 0 && self.state.is_terminal() {
             write!(f, "; {} signals were never consumed", self.unconsumed_signals)?;
