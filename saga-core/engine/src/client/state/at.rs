@@ -62,12 +62,9 @@ pub struct BeforePivot<const IS: bool>;
 /// Only the calls that are legal in `P` compile. The run can move on before you make one. The call then fails with
 /// [`ClientError::MovedOn`], and never acts on the new state, even if that is a later iteration of the same loop.
 ///
-/// A call also fails that way if an earlier signal, cancel or timeout has ended the state, even though no worker has
-/// processed it yet, and [`Handle::state`](crate::Handle::state) still returns `P`.
-///
-/// A call needs no worker, unless only a worker can tell what comes first. Examples are two calls at the same moment,
-/// and signals for two branches of a race. The call then waits for one. If you stop waiting, it can still take effect,
-/// but only in the state `P`.
+/// A call also fails that way if a timeout, a cancel, an operator's answer or a signal from another such handle has ended
+/// the state, even though no worker has processed it yet, and [`Handle::state`](crate::Handle::state) still returns `P`.
+/// Of two calls at the same moment, one succeeds and the other fails at once.
 pub struct At<P> {
     snapshot: StateSnapshot,
     state: PhantomData<fn() -> P>,
