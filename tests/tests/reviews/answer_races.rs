@@ -4,9 +4,9 @@
 use crate::fixtures::{Act, reserve};
 use crate::harness::{Failed, Go, Harness, assert_done, charge, let_workers_run, outcome};
 use saga_core::journal::Reason;
-use saga_core::operator::{Report, Role};
+use saga_core::operator::{CarriedOut, Report, Role};
 use saga_core::time::{hours, seconds};
-use saga_core::{RunOutcome, Saga, Signal, first, saga, signal, sleep};
+use saga_core::{CancelResult, Client, Handle, RunOutcome, Saga, Signal, first, saga, signal, sleep};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
@@ -64,7 +64,7 @@ async fn the_earliest_event_wins_a_race_while_no_worker_runs() {
         let run = engine.start(article()).await.unwrap();
         let review = harness.review(run.id()).await.review;
         engine.stop(seconds(1)).await;
-        let run = saga_core::Client::new(harness.store.clone()).run::<article>(run.id()).await.unwrap();
+        let run = Client::new(harness.store.clone()).run::<article>(run.id()).await.unwrap();
         for event in events.chars() {
             match event {
                 'a' => assert_done(harness.anna().answer(run.id(), review, "null", "fine").await.unwrap()),
@@ -90,6 +90,64 @@ async fn a_late_answer_does_not_win_in_a_paused_run() {
     let_workers_run().await;
     assert_done(anna.resume_run(run.id(), "").await.unwrap());
     assert_eq!(outcome!(run), RunOutcome::Completed("expired".to_owned()));
+}
+
+/// A grade, from a program or from a person.
+#[derive(Debug, Serialize, Deserialize, Signal)]
+#[signal(ask = "editors")]
+pub struct Grade(u8);
+
+#[saga(version = 1, owner = "shop")]
+pub async fn graded(cx: &mut Saga) -> Result<u8, Failed> {
+    Ok(signal::<Grade>(cx).forever().await.0)
+}
+
+/// Starts a run that waits for its grade, and stops its worker. Returns the run and its review.
+async fn graded_without_worker(harness: &Harness, is_paused: bool) -> (Handle<graded>, u32) {
+    let engine = harness.worker().saga::<graded>().start().await.unwrap();
+    let run = Client::new(harness.store.clone()).start(graded()).await.unwrap();
+    let review = harness.review(run.id()).await.review;
+    if is_paused {
+        assert_done(harness.anna().pause_run(run.id(), "x").await.unwrap());
+        let_workers_run().await;
+    }
+    engine.stop(seconds(1)).await;
+    (run, review)
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_answer_does_not_overtake_an_earlier_signal_for_its_wait() {
+    for is_paused in [false, true] {
+        let harness = Harness::new();
+        let anna = harness.anna();
+        let (run, review) = graded_without_worker(&harness, is_paused).await;
+        run.send(Grade(1)).await.unwrap();
+        assert_done(anna.answer(run.id(), review, "2", "later").await.unwrap());
+
+        let _engine = harness.worker().saga::<graded>().start().await.unwrap();
+        let_workers_run().await;
+        if is_paused {
+            assert_done(anna.resume_run(run.id(), "").await.unwrap());
+        }
+        assert_eq!(outcome!(run), RunOutcome::Completed(1), "paused: {is_paused}");
+        let answer = anna.carried_out(run.id(), review, 0).await.unwrap();
+        assert!(matches!(answer, CarriedOut::No { .. }), "paused: {is_paused}: {answer:?}");
+        assert_eq!(harness.reviews(run.id()).await, []);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_answer_after_a_cancel_is_not_carried_out() {
+    let harness = Harness::new();
+    let anna = harness.anna();
+    let (run, review) = graded_without_worker(&harness, false).await;
+    assert_eq!(run.cancel("bob", "withdrawn").await.unwrap(), CancelResult::Accepted);
+    assert_done(anna.answer(run.id(), review, "2", "later").await.unwrap());
+
+    let _engine = harness.worker().saga::<graded>().start().await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Cancelled("cancelled by bob: withdrawn".to_owned()));
+    let answer = anna.carried_out(run.id(), review, 0).await.unwrap();
+    assert!(matches!(&answer, CarriedOut::No { why } if why.contains("cancelled")), "{answer:?}");
 }
 
 #[tokio::test(start_paused = true)]

@@ -1,10 +1,10 @@
 //! Answers to the non-blocking reviews that ask a person for a signal, as `#[signal(ask = "..")]` declares.
 //!
 //! An answer is a `mark_applied` decision whose output is the signal. It counts as a signal that arrived at the same
-//! time. It is refused if the wait has ended or timed out, if another review blocks the run, or if another branch of a
-//! race or the handle of a typed state was first. The only other decision that such a review accepts is `escalate`.
+//! time. It is refused if the wait has ended or timed out, if another review blocks the run, if the run is about to
+//! stop, or if a signal or another branch of a race was first. The only other decision that such a review accepts is
+//! `escalate`.
 
-use crate::decide::inbox::bound_signals;
 use crate::decide::inbox::review_decisions::NOT_OFFERED;
 use crate::decide::inputs::lost_inputs::{counts_as_on_time, is_held_for_signal};
 use crate::decide::{Command, Item, Situation};
@@ -25,8 +25,11 @@ pub(crate) fn take(at: &Situation<'_>, call: CallNumber, item: &Item) -> Option<
         return Some(refused(why));
     }
     Some(match decision {
-        Decision::MarkApplied { .. } if has_lost_race(at, call, item.number) => {
-            refused("another branch was first, while the run was paused or about to stop")
+        Decision::MarkApplied { .. } if at.stop_cause().is_some() => {
+            refused("the run was cancelled, or has passed its deadline")
+        }
+        Decision::MarkApplied { .. } if has_earlier_rival(at, call, item.number) => {
+            refused("a signal or another branch was first, while the run was paused")
         }
         Decision::MarkApplied { .. } | Decision::Escalate { .. } => accept(call, item),
         _ => refused(NOT_OFFERED),
@@ -36,12 +39,12 @@ pub(crate) fn take(at: &Situation<'_>, call: CallNumber, item: &Item) -> Option<
 /// Returns whether `item` is a valid answer that stays in the inbox until its wait consumes it.
 pub(crate) fn is_left_to_its_wait(at: &Situation<'_>, item: &Item) -> bool {
     let Some(call) = answered_wait(item) else { return false };
-    // One branch waits for an approval, and another for a customer's withdrawal. The earlier arrival must win, which
-    // only the race can decide. A run that is paused or about to stop decides no race.
-    let competes_in_race = at.definition.has_races() && at.run.paused().is_none() && at.stop_cause().is_none();
+    // A program sends a rejection, and then a manager approves. The earlier arrival must win, which only the waits can
+    // decide. A run that is paused or about to stop ends no wait.
+    let ends_waits = at.run.paused().is_none() && at.stop_cause().is_none();
     // After a restore, a review can hold the run until a lost answer is given again. The recovery consumes that answer
     // together with the review.
-    (competes_in_race || is_held_for_signal(at.run)) && refusal(at, call, item).is_none()
+    (ends_waits || is_held_for_signal(at.run)) && refusal(at, call, item).is_none()
 }
 
 /// Returns the wait that `item` answers, if it is an answer.
@@ -59,11 +62,6 @@ pub(crate) fn refusal(at: &Situation<'_>, call: CallNumber, item: &Item) -> Opti
     };
     if is_late(at, wait, item.number) {
         return Some("the wait had already timed out");
-    }
-    // A customer approves through a state's handle, and is told that this took effect. A person answers before any
-    // worker has read that signal.
-    if answered_wait(item).is_some() && bound_signals::precedes(at, call, item.number) {
-        return Some("the wait had already got its signal");
     }
     if at.run.open_review().is_some() && !is_held_for_signal(at.run) {
         return Some("another review blocks the run: settle that first");
@@ -87,14 +85,11 @@ fn is_late(at: &Situation<'_>, wait: &WaitState, item: u64) -> bool {
     arrived >= timeout && !counts_as_on_time(at, wait, item)
 }
 
-/// Returns whether, in a saga with races, another wait timed out or got its signal before the answer arrived.
+/// Returns whether a signal for the wait precedes the answer, or, in a saga with races, the end of another wait does.
 ///
 /// While a run is paused, the customer withdraws the order, and then a manager approves it. The paused run has not
-/// decided its race, so accepting the answer would let the later event win.
-fn has_lost_race(at: &Situation<'_>, call: CallNumber, answer: u64) -> bool {
-    if !at.definition.has_races() {
-        return false;
-    }
+/// read the signal, so accepting the answer would let the later event win.
+fn has_earlier_rival(at: &Situation<'_>, call: CallNumber, answer: u64) -> bool {
     let arrived = at.arrival_of(answer).unwrap_or(at.now);
     let has_timed_out = |wait: &WaitState| wait.until.is_some_and(|until| until <= arrived);
     let has_earlier_signal = |wait: &WaitState| {
@@ -102,8 +97,8 @@ fn has_lost_race(at: &Situation<'_>, call: CallNumber, answer: u64) -> bool {
         let earlier_items = at.inbox.iter().take_while(|item| item.number < answer);
         earlier_items.filter_map(Item::signal).any(|(signal, _)| WaitName(name).is_for(signal))
     };
-    let mut other_waits = at.run.open_waits().filter(|(other, _)| *other != call);
-    other_waits.any(|(_, wait)| has_timed_out(wait) || has_earlier_signal(wait))
+    let mut rivals = at.run.open_waits().filter(|(open, _)| *open == call || at.definition.has_races());
+    rivals.any(|(open, wait)| has_earlier_signal(wait) || (open != call && has_timed_out(wait)))
 }
 
 /// Returns the entries that apply a decision to the review of the wait `call`. An answer also ends the wait.

@@ -15,8 +15,3 @@ pub(crate) fn dismiss_stale(at: &Situation<'_>) -> Option<Next> {
 pub(crate) fn is_for_another_wait(at: &Situation<'_>, item: &Item, wait: CallNumber) -> bool {
     at.bindings.get(&item.number).is_some_and(|binding| binding.call != wait)
 }
-
-/// Returns whether a signal that is bound to `wait` precedes the inbox item `number`.
-pub(crate) fn precedes(at: &Situation<'_>, wait: CallNumber, number: u64) -> bool {
-    at.bindings.range(..number).any(|(_, binding)| binding.call == wait)
-}
