@@ -268,7 +268,9 @@ impl Chooser {
         let delivers = |visited: &&ChoicePoint| match visited.taken {
             Choice::Post(index) | Choice::Receive(index) => index == message,
             Choice::Event(event) => {
-                matches!(event.kind, Kind::Answer | Kind::AnswerLate | Kind::StateSend) && event.number() == message
+                let sends =
+                    matches!(event.kind, Kind::Answer | Kind::AnswerLate | Kind::AnswerSecond | Kind::StateSend);
+                sends && event.number() == message
             }
             _ => false,
         };

@@ -57,6 +57,7 @@ pub(crate) struct Record {
     pub(crate) state_cancels: Vec<StateCancel>,
     /// Runs whose timer expired before a person answered, each with its journal length at that time.
     pub(crate) late_answers: Vec<(RunId, u64)>,
+    pub(crate) second_answers: Vec<SecondAnswer>,
     /// The waits and reviews that the simulated operator or sender has already responded to or chosen to ignore.
     pub(crate) handled: BTreeSet<(RunId, Topic)>,
     /// The competing runs, and all runs that they have started.
@@ -173,6 +174,15 @@ pub(crate) struct Sent {
     pub(crate) id: String,
     /// Whether a rewind has dropped it, so that it must be resent.
     pub(crate) is_dropped: bool,
+}
+
+/// A wait that a person has answered just after a program had sent its signal.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SecondAnswer {
+    pub(crate) run: RunId,
+    pub(crate) wait: CallNumber,
+    /// The signal's number in the inbox.
+    pub(crate) signal: u64,
 }
 
 /// A signal that the handle of a typed state has posted.
@@ -317,6 +327,7 @@ impl Record {
             parts.push(hash(("handled", position(run), wait)));
         }
         parts.extend(self.late_answers.iter().map(|(run, _)| hash(("late", position(run)))));
+        parts.extend(self.second_answers.iter().map(|answer| hash(("second", position(&answer.run), answer.wait))));
         parts.extend(self.archived.iter().map(|run| hash(("archived", position(&run.id)))));
         parts.extend(self.unreadable.iter().map(|run| hash(("unreadable", position(run)))));
         parts.extend(self.bound_signals.iter().map(|bound| hash(("bound", position(&bound.run), bound.applies))));

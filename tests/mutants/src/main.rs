@@ -35,8 +35,8 @@ use restored::{
 use saga_core::simulate::{Counterexample, End, Explore, Summary, World, explore};
 use saga_core::{CallNumber, Defaults, KeyForm, RunsOn};
 use sagas::{
-    Decision, approval, held, moved, pair, past_pivot, payment, race, rounds, trip, twice, typed, undone, waiting,
-    waiting_payment,
+    Decision, Verdict, approval, asking, held, moved, pair, past_pivot, payment, race, rounds, trip, twice, typed,
+    undone, waiting, waiting_payment,
 };
 use std::process::ExitCode;
 use std::time::Duration;
@@ -53,6 +53,7 @@ const EXPLORATIONS: &[Exploration] = &[
     ("approval", || explore(approval).environment(World::clone).signal(Decision(true)).run()),
     ("twice", || explore(twice).environment(World::clone).signal(Decision(true)).faults(1).run()),
     ("typed", || explore(typed).environment(World::clone).signal(Decision(true)).everything().faults(0).run()),
+    ("asking", || explore(asking).environment(World::clone).signal(Verdict(true)).everything().faults(0).run()),
     ("rounds", || {
         explore(rounds).environment(World::clone).signal(Decision(true)).turns(2).everything().faults(0).run()
     }),

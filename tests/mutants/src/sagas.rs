@@ -169,6 +169,16 @@ pub async fn typed(cx: &mut Saga) -> Result<u64, SagaError> {
     Ok(pack(cx).await?.into_inner())
 }
 
+#[derive(Debug, Serialize, Deserialize, Signal)]
+#[signal(ask = "support")]
+pub struct Verdict(pub bool);
+
+/// Takes its signal from a program or from a person.
+#[saga(version = 1, owner = "support")]
+pub async fn asking(cx: &mut Saga) -> Result<bool, SagaError> {
+    Ok(signal::<Verdict>(cx).forever().await.0)
+}
+
 /// Has the same wait in each turn, so that only the turn tells a stale signal from a current one.
 #[saga(version = 1, owner = "support", state = RoundsState)]
 pub async fn rounds(cx: &mut Saga) -> Result<(), SagaError> {

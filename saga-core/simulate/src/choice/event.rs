@@ -78,6 +78,7 @@ pub(crate) enum Kind {
     StateCancel,
     StaleSend,
     StaleCancel,
+    AnswerSecond,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -144,6 +145,7 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::StateCancel, "state-cancel", 1, COUNTED),
     (Kind::StaleSend, "stale-send", 3, COUNTED),
     (Kind::StaleCancel, "stale-cancel", 1, COUNTED),
+    (Kind::AnswerSecond, "answer-second", 3, COUNTED),
 ];
 
 /// The entry of one kind in [`KINDS`].

@@ -4,7 +4,7 @@ use super::reviews::approve;
 use crate::choice::Choice;
 use crate::choice::event::{Event, Kind};
 use crate::context::{Context, Message};
-use crate::record::{Rollout, Sent, Topic};
+use crate::record::{Rollout, SecondAnswer, Sent, Topic};
 use crate::runs::{RunSnapshot, Runs, signal_waits};
 use saga_engine::ClientError;
 use saga_engine::storage::codec;
@@ -52,12 +52,17 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot, reviews
     events.extend(awaited(run).next().map(|(call, _)| run.event(Kind::UnreadableSignal).at(call)));
     let first_wait = if context.is_past_last_turn(run) { None } else { awaited(run).next() };
     events.extend(first_wait.map(|(call, _)| run.event(Kind::UnreadableFromProgram).at(call)));
-    // A late answer needs all workers to be down until the timer expires. They can be down only if they hold no run.
+    // These answers need all workers to be down for a while. They can be down only if they hold no run.
     let can_be_down = !context.is_scheduled && runs.iter().all(|run| run.row.worker.is_none());
-    if can_be_down && first_timer(run).is_some() && !context.record().may_delay_runs() {
+    if can_be_down && !context.record().may_delay_runs() {
         for (call, name) in awaited(run).filter(|(call, _)| answer_review(reviews, run.id, *call).is_some()) {
-            let messages = context.messages_for(|signal| WaitName(name).is_for(signal));
-            events.extend(messages.into_iter().map(|message| run.event(Kind::AnswerLate).at(call).with(message)));
+            if first_timer(run).is_some() {
+                let messages = context.messages_for(|signal| WaitName(name).is_for(signal));
+                events.extend(messages.into_iter().map(|message| run.event(Kind::AnswerLate).at(call).with(message)));
+            }
+            // Only the body can tell whether a message has the value that a wait matches.
+            let message = context.messages_for(|signal| name == signal).pop();
+            events.extend(message.map(|message| run.event(Kind::AnswerSecond).at(call).with(message)));
         }
     }
     events
@@ -187,6 +192,13 @@ pub(super) async fn answer(context: &Context, run: &RunSnapshot, event: Event) -
         let mut record = context.record();
         record.allow_delays_until(context.now());
         record.late_answers.push((run.id, run.length));
+    }
+    if event.kind == Kind::AnswerSecond {
+        let signal = context.inbox_last(run.id).await + 1;
+        send(context, run.id, event.number()).await?;
+        if context.inbox_last(run.id).await == signal {
+            context.record().second_answers.push(SecondAnswer { run: run.id, wait: event.call(), signal });
+        }
     }
     let reviews = context.open_reviews().await;
     let Some(review) = answer_review(&reviews, run.id, event.call()) else { return Ok(()) };

@@ -192,7 +192,7 @@ async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), Cl
         | Kind::ReleaseClaim => reviews::decide(context, runs, run, event.kind).await,
         Kind::Skip => reviews::skip(context, run).await,
         Kind::Correct => reviews::correct(context, runs, run, event.call()).await,
-        Kind::Answer | Kind::AnswerLate => messages::answer(context, run, event).await,
+        Kind::Answer | Kind::AnswerLate | Kind::AnswerSecond => messages::answer(context, run, event).await,
         Kind::Resend => messages::resend(context, run).await,
         Kind::UnreadableSignal | Kind::UnreadableFromProgram => messages::send_unreadable(context, run, event).await,
         Kind::StateSend | Kind::StateCancel | Kind::StaleCancel => states::use_handle(context, runs, run, event).await,

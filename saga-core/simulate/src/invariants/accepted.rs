@@ -40,6 +40,20 @@ fn answers_requests(definition: &Definition) -> bool {
     definition.nodes.iter().any(|node| node.kind == NodeKind::Value(ANSWERS))
 }
 
+/// A person's answer does not end a wait while an earlier signal for that wait is unread.
+pub(super) async fn check_second_answers(context: &Context, runs: &Runs) -> Option<String> {
+    let answers = std::mem::take(&mut context.record().second_answers);
+    for answer in answers {
+        let run = runs.by_id(answer.run)?;
+        let received = received_signals(context, run).await;
+        let mut before_signal = received.iter().take_while(|(item, _)| *item != answer.signal);
+        if before_signal.any(|(item, wait)| *wait == answer.wait && *item > answer.signal) {
+            return Some(format!("an answer has overtaken an earlier signal for the same wait of `{}`", run.saga));
+        }
+    }
+    None
+}
+
 /// A review reports each unreadable signal that a program has sent.
 pub(super) fn check_unreadable_signals(context: &Context, runs: &Runs) -> Option<String> {
     let unreviewed = context.record().unreadable.clone();

@@ -164,12 +164,16 @@ pub(super) async fn when_settled(context: &Context, runs: &Runs) -> Option<Strin
         let mut record = context.record();
         record.needs_review.clear();
         record.late_answers.clear();
+        record.second_answers.clear();
         return None;
     }
     if let Some(violation) = reviews::check(context, runs).await {
         return Some(violation);
     }
     if let Some(violation) = timers::check_late_answers(context, runs).await {
+        return Some(violation);
+    }
+    if let Some(violation) = accepted::check_second_answers(context, runs).await {
         return Some(violation);
     }
     if let Some(violation) = rewinds::check_finished_rewinds(context, runs).await {

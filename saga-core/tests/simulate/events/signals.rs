@@ -3,7 +3,7 @@
 use super::*;
 use saga_core::simulate::explore;
 use saga_core::time::hours;
-use saga_core::{first, sleep};
+use saga_core::{continue_as_new, first, sleep};
 
 #[saga(version = 1, owner = "platform")]
 pub async fn article(cx: &mut Saga) -> Result<bool, PlainFailure> {
@@ -23,7 +23,10 @@ pub async fn article(cx: &mut Saga) -> Result<bool, PlainFailure> {
 
 #[test]
 fn a_late_answer_does_not_win_a_race() {
-    assert_simulated(&explore(article).signal(Approved).everything().faults(0).prove(), &["answer", "answer-late"]);
+    assert_simulated(
+        &explore(article).signal(Approved).everything().faults(0).prove(),
+        &["answer", "answer-late", "answer-second"],
+    );
 }
 
 #[saga(version = 1, owner = "platform")]
@@ -37,6 +40,28 @@ pub async fn submission(cx: &mut Saga) -> Result<(), PlainFailure> {
 fn an_adopted_run_opens_a_review_for_its_pending_answer() {
     let summary = explore(submission).signal(Approved).everything().faults(0).prove();
     assert_simulated(&summary, &["adopt", "adopt-in-doubt", "answer"]);
+}
+
+#[saga(version = 1, owner = "platform")]
+pub async fn proof(cx: &mut Saga) -> Result<(), PlainFailure> {
+    signal::<Approved>(cx).forever().await;
+    Ok(())
+}
+
+/// Asks for an approval only in the child of a later turn.
+#[saga(version = 1, owner = "platform")]
+pub async fn editions(cx: &mut Saga, has_proof: bool) -> Result<(), PlainFailure> {
+    if has_proof {
+        child(cx, proof()).await?;
+    }
+    sleep(cx, hours(1)).await;
+    continue_as_new(cx, editions(true)).await
+}
+
+#[test]
+fn an_answer_does_not_overtake_a_signal_in_the_child_of_a_later_turn() {
+    let setup = explore(|| editions(false)).child::<proof>().signal_of::<proof, _>(Approved).turns(2);
+    assert_simulated(&setup.everything().faults(0).prove(), &["answer-second"]);
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -61,7 +86,7 @@ pub async fn waiting_child(cx: &mut Saga) -> Result<(), PlainFailure> {
 pub async fn waiting_turns(cx: &mut Saga) -> Result<(), PlainFailure> {
     child(cx, waiting_child()).await?;
     signal::<Packed>(cx).forever().await;
-    saga_core::continue_as_new(cx, waiting_turns()).await
+    continue_as_new(cx, waiting_turns()).await
 }
 
 #[test]

@@ -4,6 +4,14 @@ use super::Mutant;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
+        name: "answer_overtakes_signal",
+        saga: "asking",
+        breaks: "a person's answer ends a wait although its signal came first",
+        file: "saga-core/model/src/decide/calls/waits.rs",
+        right: "receive_signal(at, call, wait, name, answer_index)",
+        wrong: "receive_signal(at, call, wait, name, if MUTANT { 0 } else { answer_index })",
+    },
+    Mutant {
         name: "missing_effect_stays_in_child",
         saga: "prepaid",
         breaks: "an effect of a child that is reported missing does not pause the parent",
