@@ -117,7 +117,8 @@ impl<P: CallState> At<P> {
     /// After `Ok`, the run stops and undoes its effects. It can no longer complete. The call needs no worker.
     ///
     /// # Errors
-    /// Fails with [`ClientError::MovedOn`] if the run has moved on. Also fails if `by` or `reason` is too long.
+    /// Fails with [`ClientError::MovedOn`] if the run has moved on, or is about to: see [`At`]. Also fails if `by` or
+    /// `reason` is too long.
     pub fn cancel<'a>(&'a self, by: &'a str, reason: &'a str) -> ClientFuture<'a, ()>
     where
         P: Cancellable,
