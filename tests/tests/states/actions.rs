@@ -304,6 +304,8 @@ async fn after_an_unread_signal_of_the_run_a_cancel_applies_and_a_signal_waits_f
     tokio::time::sleep(days(2)).await;
     assert_eq!(outcome!(cancelled), RunOutcome::Cancelled("cancelled by bob: wrong size".to_owned()));
     assert_eq!(outcome!(approved), RunOutcome::Completed(2));
+    let status = cancelled.status().await.unwrap().to_string();
+    assert!(status.ends_with("; 1 signal was never consumed"), "{status}");
 }
 
 /// Posts an item as another program would, without the checks of a client.

@@ -249,7 +249,10 @@ impl fmt::Display for Status {
             f.write_str("; a cancel was accepted")?;
         }
         if self.unconsumed_signals > 0 && self.state.is_terminal() {
-            write!(f, "; {} signals were never consumed", self.unconsumed_signals)?;
+            match self.unconsumed_signals {
+                1 => f.write_str("; 1 signal was never consumed")?,
+                count => write!(f, "; {count} signals were never consumed")?,
+            }
         }
         Ok(())
     }
