@@ -1,6 +1,6 @@
 //! Helpers that run a saga until it ends or needs a review.
 
-use crate::{Act, Gateway};
+use crate::{Act, Gateway, Shop};
 use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
@@ -59,4 +59,26 @@ pub async fn run_scripted<S: RunsOn<Gateway>>(
         OutcomeOrReview::Review(status) => status,
     };
     Ok(RunReport { status, sent: gateway.sent(), effects: gateway.effects() })
+}
+
+/// Runs a saga on a fresh store, with scripted services, until the run ends or opens a review.
+///
+/// # Errors
+/// Fails if the engine or the run cannot be started.
+pub async fn run_in_shop<S: RunsOn<Shop>>(
+    start: Start<S>,
+    scripts: &[(&'static str, &[Act])],
+) -> Result<RunReport, Box<dyn Error>> {
+    let shop = Shop::default();
+    for (operation, acts) in scripts {
+        shop.mock.script(operation, acts);
+    }
+    let engine = Engine::builder(Arc::new(MemoryStore::new()), shop.clone()).saga::<S>().settings(settings());
+    let engine = engine.start().await?;
+    let run = engine.start(start).await?;
+    let status = match run.outcome_or_review().await? {
+        OutcomeOrReview::Outcome(_) => run.status().await?,
+        OutcomeOrReview::Review(status) => status,
+    };
+    Ok(RunReport { status, sent: shop.mock.sent(), effects: shop.mock.effects() })
 }

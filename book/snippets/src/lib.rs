@@ -1,12 +1,14 @@
 //! Code that the book's snippets share: an approval saga, a mock gateway, and test helpers.
 
-mod gateway;
 mod harness;
+mod mock;
 mod operators;
+mod shop;
 
-pub use gateway::{Act, Gateway, GatewayError};
-pub use harness::{RunReport, run_scripted, settings, wait_for_state};
+pub use harness::{RunReport, run_in_shop, run_scripted, settings, wait_for_state};
+pub use mock::{Act, ApiError, ApiError as GatewayError, Mock, Mock as Gateway};
 pub use operators::{export_open_runs, operator};
+pub use shop::{Carrier, Mail, PaymentId, Payments, ReservationId, Shop, TrackingNumber, Warehouse};
 
 use serde::{Deserialize, Serialize};
 use typed_sagas::{

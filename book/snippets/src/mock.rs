@@ -6,39 +6,39 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use typed_sagas::Failure;
 
 // ANCHOR: error
-/// A failed gateway call.
+/// A failed call of a service.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize, Failure)]
-pub enum GatewayError {
+pub enum ApiError {
     /// Nothing was applied, and a retry may succeed.
     #[failure(transient)]
-    #[error("the gateway is busy")]
+    #[error("the service is busy")]
     Busy,
     /// Nothing was applied, and a retry would be refused too.
-    #[failure(refused, code = "no_slot", reference = request)]
-    #[error("the gateway refused")]
+    #[failure(refused, code = "declined", reference = request)]
+    #[error("the service refused")]
     Refused {
-        /// The gateway's ID for the request.
+        /// The service's ID for the request.
         request: u64,
     },
     /// The request was sent, but no reply arrived.
     #[failure(unknown)]
-    #[error("no reply from the gateway")]
+    #[error("no reply from the service")]
     NoReply,
 }
 // ANCHOR_END: error
 
-/// The scripted behaviour of the gateway for one request.
+/// The scripted behaviour of the mock for one request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Act {
     /// Applies the request and replies.
     Apply,
-    /// Applies nothing and returns [`GatewayError::Busy`].
+    /// Applies nothing and returns [`ApiError::Busy`].
     Busy,
-    /// Applies nothing and returns [`GatewayError::Refused`].
+    /// Applies nothing and returns [`ApiError::Refused`].
     Refuse,
-    /// Applies nothing and returns [`GatewayError::NoReply`].
+    /// Applies nothing and returns [`ApiError::NoReply`].
     LoseRequest,
-    /// Applies the request and returns [`GatewayError::NoReply`].
+    /// Applies the request and returns [`ApiError::NoReply`].
     LoseReply,
     /// Applies the request and never returns.
     Hang,
@@ -46,7 +46,7 @@ pub enum Act {
 
 /// A mock service that deduplicates requests by key. Clones share their state.
 #[derive(Debug, Clone, Default)]
-pub struct Gateway(Arc<Mutex<State>>);
+pub struct Mock(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
 struct State {
@@ -62,7 +62,7 @@ struct Effect {
     body: String,
 }
 
-impl Gateway {
+impl Mock {
     fn state(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -93,7 +93,7 @@ impl Gateway {
     }
 
     /// Creates an effect, at most once for each key, and returns the ID of the request.
-    pub async fn post(&self, operation: &'static str, key: &str, body: &str) -> Result<u64, GatewayError> {
+    pub async fn post(&self, operation: &'static str, key: &str, body: &str) -> Result<u64, ApiError> {
         let create = |state: &mut State| {
             let effect = Effect { operation, request: state.sent.len() as u64, body: body.to_owned() };
             state.effects.entry(key.to_owned()).or_insert(effect);
@@ -102,27 +102,27 @@ impl Gateway {
     }
 
     /// Calls [`post`](Self::post) with an empty body.
-    pub async fn apply(&self, operation: &'static str, key: &str) -> Result<u64, GatewayError> {
+    pub async fn apply(&self, operation: &'static str, key: &str) -> Result<u64, ApiError> {
         self.post(operation, key, "").await
     }
 
     /// Removes the effect with this key, if it exists.
-    pub async fn revert(&self, operation: &'static str, key: &str) -> Result<(), GatewayError> {
+    pub async fn revert(&self, operation: &'static str, key: &str) -> Result<(), ApiError> {
         self.call(operation, |state| drop(state.effects.remove(key))).await.map(drop)
     }
 
     /// Returns the ID of the request that created the effect with this key, if it exists.
-    pub async fn find(&self, operation: &'static str, key: &str) -> Result<Option<u64>, GatewayError> {
+    pub async fn find(&self, operation: &'static str, key: &str) -> Result<Option<u64>, ApiError> {
         self.query(operation).await?;
         Ok(self.state().effects.get(key).map(|effect| effect.request))
     }
 
     /// Sends a request that has no effect, and returns its ID.
-    pub async fn query(&self, operation: &'static str) -> Result<u64, GatewayError> {
+    pub async fn query(&self, operation: &'static str) -> Result<u64, ApiError> {
         self.call(operation, |_| {}).await
     }
 
-    async fn call(&self, operation: &'static str, apply: impl FnOnce(&mut State)) -> Result<u64, GatewayError> {
+    async fn call(&self, operation: &'static str, apply: impl FnOnce(&mut State)) -> Result<u64, ApiError> {
         let (act, request) = {
             let mut state = self.state();
             state.sent.push(operation);
@@ -134,9 +134,9 @@ impl Gateway {
         };
         match act {
             Act::Apply => Ok(request),
-            Act::Busy => Err(GatewayError::Busy),
-            Act::Refuse => Err(GatewayError::Refused { request }),
-            Act::LoseRequest | Act::LoseReply => Err(GatewayError::NoReply),
+            Act::Busy => Err(ApiError::Busy),
+            Act::Refuse => Err(ApiError::Refused { request }),
+            Act::LoseRequest | Act::LoseReply => Err(ApiError::NoReply),
             Act::Hang => std::future::pending().await,
         }
     }
