@@ -5,7 +5,7 @@ use typed_sagas::SagaType;
 
 #[test]
 fn the_diagram_matches_the_definition() {
-    let page = include_str!("../../src/the-approval-example.md");
+    let page = include_str!("../../../examples/approval/README.md");
     let (_, diagram) = page.split_once("```mermaid\n").unwrap();
     let (diagram, rest) = diagram.split_once("```\n").unwrap();
     assert_eq!(diagram, approval::DEFINITION.to_string());

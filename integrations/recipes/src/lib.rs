@@ -1,4 +1,4 @@
-//! The code of the book's page "tonic, Kafka and actix-web".
+//! Recipes for tonic, Kafka and actix-web. This crate's README explains them.
 
 pub mod actix;
 pub mod grpc;
