@@ -138,8 +138,8 @@ async fn an_invalid_default_is_a_build_error() {
 
 #[test]
 fn the_book_lists_the_named_policies() {
-    let page =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../book/src/limits-and-defaults.md")).unwrap();
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../book/src/reference/limits-and-defaults.md");
+    let page = std::fs::read_to_string(path).unwrap();
     let rounded = |duration: &Duration| match duration.as_secs_f64() {
         seconds if seconds < 120.0 => format!("{} s", (seconds * 10.0).round() / 10.0),
         seconds => format!("{:.0} min", seconds / 60.0),

@@ -103,7 +103,14 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     ///
     /// The schema applies wherever the type occurs in an input, a signal, an answer or an output. The HTTP API, the
     /// console and the command then reject a value that does not fit, and the OpenAPI document describes the type.
-    /// Give all engines that register a saga the same schemas.
+    /// Without a schema, the library knows only the tag of a tagged enum and that tag's values.
+    ///
+    /// Enable the feature `schemars`, derive `schemars::JsonSchema` for the type, and call this on each engine that
+    /// registers the saga. If the type is inside a newtype or another such type, declare the schema of the outer type.
+    /// The engine logs a warning about a schema that has no effect.
+    ///
+    /// The check covers types, fields, variants and the ranges of integers. It leaves patterns, lengths, dates and the
+    /// inner levels of a recursive type to the worker. A schema has no aliases, so enter each field by its own name.
     #[cfg(feature = "schemars")]
     pub fn schema<T: schemars::JsonSchema>(mut self) -> Self {
         let schema = schemars::generate::SchemaSettings::draft2020_12().into_generator().into_root_schema_for::<T>();

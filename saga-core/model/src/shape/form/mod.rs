@@ -11,6 +11,8 @@ use super::{Format, JsonShape, Member, Presence, join};
 use serde::Serialize;
 
 /// The fields for one value, such as a signal or the input of a saga.
+///
+#[doc = include_str!("../../docs/entered_values.md")]
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Form {
