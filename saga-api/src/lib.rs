@@ -21,6 +21,8 @@
 //! # drop(app);
 //! # }
 //! ```
+//!
+#![doc = include_str!("docs/rules.md")]
 
 mod bodies;
 mod call;
