@@ -1,6 +1,6 @@
 //! Two workers share a bank's rate limit, and run one deposit at a time for each account.
 
-use book_snippets::{GatewayError, settings};
+use book_snippets::{ApiError, settings};
 use std::error::Error;
 use std::sync::Arc;
 use tokio::sync::Mutex;
@@ -22,7 +22,19 @@ struct Ledger {
 }
 
 impl Bank {
-    async fn serve<T>(&self, request: impl FnOnce(&mut [u64; 4]) -> T) -> Result<T, GatewayError> {
+    async fn balance(&self, account: usize) -> Result<u64, ApiError> {
+        self.serve(|balances| balances[account]).await
+    }
+
+    async fn set_balance(&self, account: usize, cents: u64) -> Result<(), ApiError> {
+        self.serve(|balances| balances[account] = cents).await
+    }
+
+    async fn statement(&self, account: usize) -> Result<u64, ApiError> {
+        self.balance(account).await
+    }
+
+    async fn serve<T>(&self, request: impl FnOnce(&mut [u64; 4]) -> T) -> Result<T, ApiError> {
         self.0.lock().await.in_flight += 1;
         tokio::time::sleep(millis(10)).await;
         let mut ledger = self.0.lock().await;
@@ -36,20 +48,19 @@ impl Bank {
 pub const BANK: Limit = Limit::named("bank").max_concurrent(2).rate(100, seconds(1));
 
 #[step(read_only, idempotent, limit = BANK)]
-pub async fn balance(cx: &StepCx<Bank>, account: usize) -> Result<u64, GatewayError> {
-    cx.env().serve(|balances| balances[account]).await
-}
-
-#[step(irreversible, idempotent, limit = BANK)]
-pub async fn set_balance(cx: &StepCx<Bank>, account: usize, cents: u64) -> Result<(), GatewayError> {
-    cx.env().serve(|balances| balances[account] = cents).await
+pub async fn balance(cx: &StepCx<Bank>, account: usize) -> Result<u64, ApiError> {
+    cx.env().balance(account).await
 }
 // ANCHOR_END: limit
 
+#[step(irreversible, idempotent, limit = BANK)]
+pub async fn set_balance(cx: &StepCx<Bank>, account: usize, cents: u64) -> Result<(), ApiError> {
+    cx.env().set_balance(account, cents).await
+}
+
 // ANCHOR: exclusive
-/// Without `exclusive`, two deposits could read the same balance, and one would be lost.
 #[saga(version = 1, owner = "payments", exclusive(account))]
-pub async fn deposit(cx: &mut Saga, account: usize, cents: u64) -> Result<(), StepError<GatewayError>> {
+pub async fn deposit(cx: &mut Saga, account: usize, cents: u64) -> Result<(), StepError<ApiError>> {
     let before = balance(cx, account).await?;
     set_balance(cx, account, *before + cents).await?;
     Ok(())
@@ -60,14 +71,14 @@ pub async fn deposit(cx: &mut Saga, account: usize, cents: u64) -> Result<(), St
 pub const STATEMENTS: Limit = Limit::named("statements").rate(1, hours(1));
 
 #[step(read_only, idempotent, limit = STATEMENTS, limit_key = account)]
-pub async fn statement(cx: &StepCx<Bank>, account: usize) -> Result<u64, GatewayError> {
-    cx.env().serve(|balances| balances[account]).await
+pub async fn statement(cx: &StepCx<Bank>, account: usize) -> Result<u64, ApiError> {
+    cx.env().statement(account).await
 }
 // ANCHOR_END: key
 
 // ANCHOR: priority
 #[saga(version = 1, owner = "reporting", priority = low)]
-pub async fn report(cx: &mut Saga, account: usize) -> Result<u64, StepError<GatewayError>> {
+pub async fn report(cx: &mut Saga, account: usize) -> Result<u64, StepError<ApiError>> {
     Ok(*statement(cx, account).await?)
 }
 // ANCHOR_END: priority

@@ -74,7 +74,20 @@ impl<'a, S: Step> Call<'a, S> {
     /// is `Ok` with the evidence if this call has made the effect, and `Err(Duplicate)` if another call has.
     ///
     /// The body gets a [`Duplicate`] only when that other effect is confirmed, and its run can no longer undo it. Until
-    /// then the call waits, and it is sent if the other call fails or is undone.
+    /// then the call waits, and it is sent if the other call fails or is undone. It waits for up to an hour before it
+    /// opens a review, even if the other call's run is in a review.
+    ///
+    /// A review still opens if the other call:
+    ///
+    /// - has an unknown outcome, and is a `no_undo` step or belongs to an abandoned run;
+    /// - has an undo and belongs to an abandoned run, so that a person may have undone it;
+    /// - belongs to a purged run, so that nothing shows whether its effect exists. Keep runs for as long as you expect
+    ///   duplicates;
+    /// - may still be undone by the same run, its parent, its child or a sibling. So remove repeated items from a list
+    ///   before you loop over it.
+    ///
+    /// If `?` follows the call, the compiler knows that a duplicate meets no `requires` and is no pivot. It rejects
+    /// `.is_ok()` and `Ok(_)` on the outer `Result`, which would take a duplicate for a success.
     pub fn or_duplicate(self) -> OrDuplicate<'a, S>
     where
         S: DeclaresOnce,

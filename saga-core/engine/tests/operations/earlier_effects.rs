@@ -1,4 +1,4 @@
-//! The book's recipe gives claims to the effects that precede a step's `once`.
+//! The recipe in the rustdoc of `#[step]` gives claims to the effects that precede a step's `once`.
 
 use crate::logs::Log;
 use saga_core::store::MemoryStore;
@@ -71,12 +71,10 @@ async fn an_invoice_that_was_paid_before_the_declaration_gets_its_claim() {
     let engine = worker().saga::<after::settle>().saga::<paid_earlier>().start().await.unwrap();
     assert_eq!(log.count("hold no claim"), 1);
     let paid_invoices = bank.0.lock().unwrap().clone();
-    // ANCHOR: start
     for invoice in paid_invoices {
         let run = engine.start(paid_earlier(invoice)).key(format!("paid-earlier-{invoice}")).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(()));
     }
-    // ANCHOR_END: start
     engine.stop(seconds(1)).await;
 
     let engine = worker().saga::<after::settle>().start().await.unwrap();
