@@ -1,7 +1,8 @@
-//! The recipes of the page on HTTP steps: a service's own settings, several writes, and OAuth tokens.
+//! The recipes of "HTTP steps" and of the module `http`: a service's own settings, several writes, and OAuth tokens.
 
 use axum::http::{HeaderMap, StatusCode};
-use axum::{Json, Router, routing::post};
+use axum::routing::{MethodRouter, post};
+use axum::{Json, Router};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -10,7 +11,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
-use typed_sagas::http::{Class, HttpContext, HttpFailure, Preset, Remote, RemoteBuilder, Request, Response, item_key};
+use typed_sagas::http::{
+    Class, HttpContext, HttpFailure, Preset, Remote, RemoteBuilder, Request, Response, item_key, segment,
+};
 use typed_sagas::testing::TestCx;
 use typed_sagas::{StepOutput, prelude::*};
 
@@ -90,16 +93,23 @@ async fn each_seat_is_held_and_released_under_its_own_key() {
 // ANCHOR: oauth
 struct Bank {
     api: Remote,
-    /// The authorization server, with the client's credentials as `basic_auth`.
+    /// The authorization server, from `login`.
     login: Remote,
     /// The current token, and the time to renew it.
     token: Mutex<Option<(String, Instant)>>,
 }
 
+fn login(url: &str, client_id: &str, secret: &str) -> RemoteBuilder {
+    // OAuth requires both values to be URL-encoded.
+    Remote::builder(url).basic_auth(segment(client_id), segment(secret))
+}
+
 #[derive(Deserialize)]
 struct Grant {
     access_token: String,
-    expires_in: u32,
+    /// The lifetime in seconds. Some servers omit it, or send it as text.
+    #[serde(default)]
+    expires_in: Value,
 }
 
 impl Bank {
@@ -120,7 +130,8 @@ impl Bank {
         }
         let request = self.login.post("/token").form(&[("grant_type", "client_credentials")]);
         let grant: Grant = request.read_only().send(cx).await?.json()?;
-        let renew_at = Instant::now() + Duration::from_secs(grant.expires_in.into()) * 9 / 10;
+        let lifetime = grant.expires_in.as_u64().unwrap_or(300).min(86_400);
+        let renew_at = Instant::now() + Duration::from_secs(lifetime) * 9 / 10;
         *cached = Some((grant.access_token.clone(), renew_at));
         Ok(grant.access_token)
     }
@@ -153,4 +164,44 @@ async fn a_token_is_renewed_after_an_outage_a_revocation_and_its_expiry() {
         assert_eq!(call.run().await.err().map(|failure| failure.class()), class);
         assert_eq!((call.has_possible_effect(), logins.load(Ordering::Relaxed)), (class.is_none(), expected_logins));
     }
+}
+
+/// Returns a bank whose authorization server is `token`, and which accepts every transfer.
+fn bank(client_id: &str, secret: &str, token: MethodRouter) -> Bank {
+    let mock = Router::new().route("/token", token).route("/transfers", post(async || StatusCode::CREATED));
+    Bank {
+        api: Remote::builder("https://bank.example").service(mock.clone()).build().unwrap(),
+        login: login("https://login.example", client_id, secret).service(mock).build().unwrap(),
+        token: Mutex::default(),
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_token_without_a_numeric_lifetime_is_kept_for_some_minutes() {
+    for grant in [json!({ "access_token": "1" }), json!({ "access_token": "1", "expires_in": "3599" })] {
+        let logins = Arc::new(AtomicU32::new(0));
+        let counter = Arc::clone(&logins);
+        let token = async move || {
+            counter.fetch_add(1, Ordering::Relaxed);
+            Json(grant)
+        };
+        let test = TestCx::new(bank("shop", "secret", post(token)));
+        for (wait, expected_logins) in [(0, 1), (260, 1), (20, 2)] {
+            tokio::time::sleep(Duration::from_secs(wait)).await;
+            test.call(|cx| transfer(cx, 500)).run().await.unwrap();
+            assert_eq!(logins.load(Ordering::Relaxed), expected_logins);
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_clients_id_and_secret_are_form_encoded() {
+    let token = async |headers: HeaderMap| {
+        // `shop%3Aeu:a%2Bb%2Fc%25d` in Base64, as section 2.3.1 of RFC 6749 requires.
+        if headers["authorization"] != "Basic c2hvcCUzQWV1OmElMkJiJTJGYyUyNWQ=" {
+            return Err(StatusCode::UNAUTHORIZED);
+        }
+        Ok(Json(json!({ "access_token": "1", "expires_in": 100 })))
+    };
+    TestCx::new(bank("shop:eu", "a+b/c%d", post(token))).call(|cx| transfer(cx, 500)).run().await.unwrap();
 }
