@@ -24,6 +24,8 @@
 //! | another client or an SDK | [`step_headers`] and [`HttpFailure::from_response`] |
 //!
 //! In a simulation, requests of the first three kinds go to the mock from `Explore::mock`, and never to the network.
+//!
+#![doc = include_str!("docs/http.md")]
 
 #[doc(no_inline)]
 pub use crate::contract::Class;

@@ -35,6 +35,7 @@ async fn find_payment(cx: &StepCx<Remote>, customer: &str) -> Result<CheckResult
         last_id = page.data.last().map(|intent| intent.id.clone());
     }
 }
+// ANCHOR_END: check
 
 #[derive(serde::Deserialize)]
 struct Page {
@@ -48,7 +49,6 @@ struct Intent {
     status: String,
     metadata: Value,
 }
-// ANCHOR_END: check
 
 #[saga(version = 1, owner = "payments")]
 async fn checkout(cx: &mut Saga) -> Result<String, PlainFailure> {

@@ -18,34 +18,7 @@ const INVALID_REQUEST: &str = "invalid_request";
 
 /// The error of an HTTP request, classified by what it proves about the request's effect.
 ///
-/// | what happened | class | code |
-/// | --- | --- | --- |
-/// | no connection was made | transient | `not_sent` |
-/// | 421, 425, 429, or AWS's throttling with 400 | transient | `http_429` and so on |
-/// | 401, 403, 407, or an OAuth error such as `invalid_grant`: our credentials are wrong | transient | |
-/// | 3xx, 408, 409, 423, 424, 499, 5xx | unknown | |
-/// | another 4xx with `Stripe-Should-Retry: true` or `Transient-Error: true` | unknown | |
-/// | Stripe's `idempotency_error`, Adyen's error 704 | unknown | |
-/// | a 404 or 410 that is not [the service's own](crate::RemoteBuilder::not_found) | unknown | |
-/// | another 4xx | refused | |
-/// | `grpc-status` 3, 5, 9, 11 | refused | `grpc_3` and so on |
-/// | `grpc-status` 7, 16 | transient | |
-/// | another `grpc-status` except 0 | unknown | |
-/// | the request timed out | unknown | `timeout` |
-/// | the connection was dropped | unknown | `connection_lost` |
-/// | the response cannot be read, or is larger than 16 MiB | unknown | `unreadable_response` |
-/// | a different write has used the key | unknown | `key_reused` |
-/// | the service has seen the key only in another form or header | unknown | `key_mismatch` |
-/// | a [preset](crate::Preset) knows that the key has expired | unknown | `key_forgotten` |
-/// | the request cannot be built | refused | `invalid_request` |
-///
-/// A 429 or 503 response sets [`Failure::retry_after`] from its `Retry-After` header. If an earlier request of the same
-/// attempt may have had an effect, every failure is unknown. Use
-/// [`RemoteBuilder::classify`](crate::RemoteBuilder::classify) to override the class of a response.
-///
-/// The class is kept if a step returns this type, converts it with `?` to a [`PlainFailure`] or an `anyhow::Error`, or
-/// wraps it in a variant with `#[failure(inner)]`. The client knows nothing of a write through an SDK, so convert the
-/// failure of a request that follows such a write with `or_unknown()`.
+#[doc = include_str!("docs/failure.md")]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{}", .0.message)]
 pub struct HttpFailure(Box<Details>);

@@ -24,7 +24,7 @@ pub enum KeyOrigin {
 ///
 /// A short key yields 32 characters, a UUID yields a UUID, and any other key gets a suffix. Provider reports,
 /// reconciliation and search do not recognize the result, so also put the step's own key into the request. A report
-/// under that key never settles the step, because it may concern only one item.
+/// under that key never resolves a doubt about the step, because it may concern only one item.
 pub fn item_key(key: impl AsRef<str>, item: impl fmt::Display) -> String {
     // Other systems store these keys, so the encoding must never change.
     let long = format!("{}:item:{}", key.as_ref(), utf8_percent_encode(&item.to_string(), NON_ALPHANUMERIC));

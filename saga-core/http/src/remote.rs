@@ -16,7 +16,8 @@ use std::sync::Arc;
 /// A client for one remote service. Put it into your steps' environment. Clones share their connections.
 ///
 /// By default it speaks HTTP/1.1, trusts the system's certificate authorities, follows no redirects and uses no proxy.
-/// For other needs, pass your own client to [`RemoteBuilder::client`] or [`RemoteBuilder::service`].
+/// It gives up connecting after 5 seconds. For other needs, pass your own client to [`RemoteBuilder::client`] or
+/// [`RemoteBuilder::service`].
 #[derive(Clone)]
 pub struct Remote {
     /// The base URL, without a trailing slash.
@@ -138,6 +139,9 @@ impl RemoteBuilder {
     }
 
     /// Authenticates every request with a user name and a password.
+    ///
+    /// Both are sent unchanged. An OAuth server expects a client's ID and secret to be URL-encoded first, which
+    /// [`segment`](crate::segment) does.
     pub fn basic_auth(self, user: impl fmt::Display, password: impl fmt::Display) -> Self {
         self.header(AUTHORIZATION, format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}"))))
     }
@@ -159,11 +163,19 @@ impl RemoteBuilder {
     /// characters.
     ///
     /// Checks and undos must name the effect in the same form, with `effect_key_in`.
+    ///
+    /// A key in a header must be printable ASCII. The long form contains the step's name, so choose a shorter form if
+    /// that name has other characters.
     pub fn key_form(self, form: KeyForm) -> Self {
         self.change(|endpoint| endpoint.key_style.form = form)
     }
 
     /// Sends the idempotency key in double quotes, as the IETF draft specifies. Stripe and Adyen expect no quotes.
+    ///
+    /// A service that follows [the draft] answers a reused key with 422. That counts as a refusal of this attempt, so
+    /// an earlier attempt with an unknown outcome stays in doubt.
+    ///
+    /// [the draft]: https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/
     pub fn quoted_key(self) -> Self {
         self.change(|endpoint| endpoint.key_style.is_quoted = true)
     }
@@ -190,7 +202,11 @@ impl RemoteBuilder {
     /// `None` for [the default](crate::HttpFailure).
     ///
     /// Return `Transient` or `Refused` only if the service documents that the request then had no effect. If you call
-    /// this method several times, the first class that is returned applies.
+    /// this method several times, the first class that is returned applies. The class also applies to
+    /// [`Request::send_optional`].
+    ///
+    /// For example, 409 is unknown by default. If it is a final answer of your service, such as a taken seat, return
+    /// `Refused`, but only if the body shows that the conflict is not with a request in progress.
     pub fn classify(self, classify: impl Fn(&Response) -> Option<Class> + Send + Sync + 'static) -> Self {
         self.change(|endpoint| {
             let earlier = endpoint.classifier.take();
@@ -211,13 +227,16 @@ impl RemoteBuilder {
     /// Under `Defaults::V1`, the check of a `not_idempotent` step trusts no such response until you describe it.
     /// Elsewhere, the default distrusts only HTML, a text about the status or routing, and the responses of well-known
     /// proxies.
+    ///
+    /// If a check or an undo ignores a 404 that is not trusted, its attempt still fails.
     pub fn not_found(self, is_own: impl Fn(&Response) -> bool + Send + Sync + 'static) -> Self {
         self.change(|endpoint| endpoint.not_found = Some(Arc::new(is_own)))
     }
 
     /// Sends requests with your own reqwest client, for example for a proxy, HTTP/2 or a client certificate.
     ///
-    /// Build it with `redirect(Policy::none())`. If it follows the redirect of a write, the outcome is unknown.
+    /// Build it with `redirect(Policy::none())`, and without retries. If it follows the redirect of a write, the
+    /// outcome is unknown.
     pub fn client(self, client: reqwest::Client) -> Self {
         self.change(|endpoint| endpoint.transport = Transport::reqwest(client))
     }

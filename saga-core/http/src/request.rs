@@ -110,7 +110,8 @@ impl<'a> Request<'a> {
     /// Declares that this request has no effect despite its method, as with a search or a token refresh by `POST`. It
     /// is sent without an idempotency key.
     ///
-    /// This is implied for `GET` and `HEAD`, and for all requests of a check or a `read_only` step.
+    /// This is implied for `GET` and `HEAD`, for an OAuth `client_credentials` grant, and for all requests of a check
+    /// or a `read_only` step.
     pub fn read_only(mut self) -> Self {
         self.options.is_read_only = true;
         self
@@ -121,6 +122,9 @@ impl<'a> Request<'a> {
     /// `idempotent` without a key.
     ///
     /// `item` must be the same in every attempt, like a seat number from the step's inputs.
+    ///
+    /// Such a step can stop halfway, so its undo must accept missing items. The section "Several writes in one step" of
+    /// the module `http` has an example and the exact rules.
     pub fn item(mut self, item: impl fmt::Display) -> Self {
         self.options.item = Some(item.to_string());
         self
@@ -128,7 +132,13 @@ impl<'a> Request<'a> {
 
     /// Sends the request once, with the idempotency key, the trace context and the remaining time of the attempt.
     ///
-    /// A step sends its key, and an undo sends its own. The engine does all retries.
+    /// The engine does all retries.
+    ///
+    /// | header | value | sent with |
+    /// | --- | --- | --- |
+    /// | `Idempotency-Key` | the key of the step, or that of its undo | requests that can have an effect |
+    /// | `traceparent`, `tracestate` | the attempt's trace context | all requests, if you have set a propagator |
+    /// | `X-Request-Timeout-Ms` | the time for which the step waits. No standard defines such a header | all requests |
     ///
     /// # Errors
     /// Fails unless the response has a 2xx status. [`HttpFailure`] lists the class of each failure.

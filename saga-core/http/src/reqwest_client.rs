@@ -13,6 +13,9 @@ use bytes::Bytes;
 pub trait SendStep {
     /// Sends the request as [`Request::send`](crate::Request::send) does, also in a simulation.
     ///
+    /// It uses the default settings. For a preset, `classify`, `not_found` or `item`, pass your client to
+    /// [`RemoteBuilder::client`](crate::RemoteBuilder::client) instead.
+    ///
     /// Build the client with `redirect(Policy::none())`. If it follows the redirect of a write, the outcome is unknown.
     ///
     /// # Errors

@@ -20,7 +20,10 @@ use std::time::Duration;
 /// [`RemoteBuilder::preset`](crate::RemoteBuilder::preset).
 ///
 /// A preset lists the successes and the final declines of a write. Any other 2xx response, including every 202, is
-/// unknown.
+/// unknown. So if a step only prepares a payment that the customer finishes, give it a remote without a preset.
+///
+/// The presets for Stripe and PayPal recognize their service's own ["not found"](crate::RemoteBuilder::not_found).
+/// Those for Adyen and GraphQL trust no 404 or 410.
 ///
 /// # Checks
 ///
@@ -42,28 +45,50 @@ use std::time::Duration;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Preset {
-    /// Stripe's API v1. A payment must have `succeeded`, or be in `requires_capture`. A refund may also be `pending`,
-    /// unless it waits for funds in your account.
+    /// [Stripe's API v1](https://docs.stripe.com/api/idempotent_requests). These responses to a write are successes:
+    ///
+    /// - an intent, a charge or a refund that has `succeeded`, and a payment in `requires_capture`;
+    /// - a `pending` refund, unless it waits for funds in your account;
+    /// - `canceled`, after `/cancel`;
+    /// - a payout that is under way or paid;
+    /// - a `paid` invoice, after `/pay`;
+    /// - a new subscription that is `active` or `trialing`;
+    /// - any other object, such as a customer.
+    ///
+    /// Otherwise, `failed` and `canceled` are refusals.
+    ///
+    /// Stripe replays a stored 500 for each retry, so give a payment a check. "HTTP steps" in the book shows one.
     ///
     /// Stripe's Search can be an hour behind, so a result without the step's key proves nothing. If a check concludes
     /// `NotApplied` from it, or an undo that nothing is left to do, the attempt fails as unknown. In the step's first
     /// hour, that failure does not count against the retry policy. Stripe's lists have no such delay.
     Stripe,
-    /// Adyen's Checkout API. A payment must be `Authorised`, and a modification `received` or `authorised`. Keys are
-    /// sent as UUIDs.
+    /// [Adyen's Checkout API](https://docs.adyen.com/online-payments/payment-result-codes). Keys are sent as UUIDs.
+    ///
+    /// A payment must be `Authorised`, and a modification `received` or `authorised`. The other successes are a new or
+    /// cancelled order, a new payment link, a `completed` donation, and status 204. `Refused`, `refused` and
+    /// `Cancelled` are refusals.
     ///
     /// A modification that was `received` can still fail, which Adyen reports only by webhook.
     Adyen,
-    /// PayPal's Orders and Payments APIs v2. A capture or refund must be `COMPLETED`, and an authorization or a new
-    /// order `CREATED`. A refund may also wait for an eCheck. Keys are sent as UUIDs in `PayPal-Request-Id`.
+    /// [PayPal's Orders and Payments APIs v2](https://github.com/paypal/paypal-rest-api-specifications). Keys are sent
+    /// as UUIDs in `PayPal-Request-Id`.
+    ///
+    /// Each capture or refund must be `COMPLETED`, and an authorization or a new order `CREATED`. The other successes
+    /// are a refund that waits for an eCheck, `VOIDED` after `/void`, and status 204. `DECLINED`, `DENIED`, `FAILED`
+    /// and `CANCELLED` are refusals.
     ///
     /// The Orders API keeps a key for six hours, so that is the default `ttl` of its requests.
     PayPal,
     /// A GraphQL API. Every response must have `data` and no `errors`. A mutation's result must not be null or `false`,
-    /// and must have no `errors`, `userErrors` or `..UserErrors`.
+    /// and must have no `errors`, `userErrors` or `..UserErrors`. An error with the code `THROTTLED` is transient.
+    ///
+    /// A query is a `POST` too, so mark a step's queries with [`read_only`](crate::Request::read_only).
     ///
     /// Any other form of failure needs [`classify`](crate::RemoteBuilder::classify): an error type in a union, a field
-    /// such as `success: false`, or errors deeper in the result.
+    /// such as `success: false`, or errors deeper in the result. This client recognizes an error type in a union:
+    ///
+    #[doc = include_str!("../docs/graphql.md")]
     GraphQl,
 }
 
