@@ -91,6 +91,10 @@ async fn outage_sends_one_notice_and_needs_no_person() {
     assert_eq!(outage.notices(), ["incident.opened"]);
 }
 
+/// The provider answers 503 for ten minutes, and the shop is killed halfway. One run on two virtual cores sent 64
+/// requests in that time, against 17,528 from a shop whose breaker stayed closed. Every order ended without a review.
+///
+/// Run it with `cargo test -p shop outage_of_ten -- --ignored --nocapture`.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "takes 13 minutes"]
 async fn outage_of_ten_minutes_with_2000_orders() {

@@ -13,6 +13,8 @@ use core::time::Duration;
 /// # use saga_model::contract::{Breaker, duration::minutes};
 /// pub const BANK: Breaker = Breaker::named("bank").max_wait(minutes(30));
 /// ```
+///
+#[doc = include_str!("../docs/breaker.md")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 #[must_use]
@@ -43,7 +45,10 @@ impl Breaker {
 
     /// Opens the breaker after this many consecutive failed attempts on one worker. The default is 5.
     ///
-    /// Only transient failures and unknown outcomes count. A refusal is an answer from the service.
+    /// Only transient failures and unknown outcomes count, except for a 429 with `Retry-After`. Any other result ends
+    /// the series, unless it is the result of a check. For example, a refusal is an answer from the service.
+    ///
+    /// The failures before the breaker opens use up attempts, so do not combine it with a short retry policy.
     pub const fn failure_threshold(self, failure_threshold: u32) -> Breaker {
         Breaker { failure_threshold, ..self }
     }
@@ -55,7 +60,7 @@ impl Breaker {
     }
 
     /// Opens a review for a call that has waited this long. The default is a day under
-    /// [`Defaults::V1`](super::Defaults), and otherwise 2 hours.
+    /// [`Defaults::V1`](super::Defaults), and otherwise 2 hours. The maximum is a day.
     pub const fn max_wait(self, max_wait: Duration) -> Breaker {
         Breaker { max_wait, declares_max_wait: true, ..self }
     }

@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 
 /// A limit that is shared by all steps that declare it, across all workers of a store: `#[step(.., limit = BANK)]`.
 ///
-/// With `limit_key = order.customer`, the limit applies to each value of that expression separately.
-///
 /// ```
 /// # use saga_model::contract::{Limit, duration::seconds};
 ///
 /// pub const BANK: Limit = Limit::named("bank").max_concurrent(10).rate(100, seconds(1));
 /// ```
+///
+#[doc = include_str!("../docs/limit.md")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[must_use]
 #[doc(alias("rate_limit", "semaphore"))]
