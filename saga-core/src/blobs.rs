@@ -1,6 +1,8 @@
 //! Storage for data that is too large for a journal.
 //!
 //! A blob belongs to one run. It is kept in a [`BlobStore`], in pieces that are addressed by their digests.
+//!
+#![doc = include_str!("docs/blobs.md")]
 
 #[cfg(feature = "object-store")]
 pub use saga_store::blobs::ObjectBlobs;

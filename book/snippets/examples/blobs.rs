@@ -42,17 +42,18 @@ mod tests {
     async fn an_export_streams_through_each_blob_store() -> Result<(), Box<dyn std::error::Error>> {
         let folder = tempfile::tempdir()?;
         let store = SqliteStore::open(folder.path().join("runs.db"))?;
-        // ANCHOR: stores
-        let in_a_table = Blobs::new(store.clone());
+        // ANCHOR: table
+        let builder = Engine::builder(Arc::new(store.clone()), ()).defaults(Defaults::V1);
+        let builder = builder.blobs(Blobs::new(store.clone()));
+        // ANCHOR_END: table
+        // ANCHOR: objects
         let objects =
             Arc::new(LocalFileSystem::new_with_prefix(folder.path())?.with_fsync(true).with_automatic_cleanup(true));
-        let in_objects = Blobs::new(ObjectBlobs::new(objects, "blobs")).above(64 << 10);
-        // ANCHOR_END: stores
-        for blobs in [in_a_table, in_objects] {
-            // ANCHOR: engine
-            let engine = Engine::builder(Arc::new(store.clone()), ()).defaults(Defaults::V1);
-            let engine = engine.saga::<monthly_export>().blobs(blobs).start().await?;
-            // ANCHOR_END: engine
+        let blobs = Blobs::new(ObjectBlobs::new(objects, "blobs")).above(64 << 10);
+        // ANCHOR_END: objects
+        let with_objects = Engine::builder(Arc::new(store.clone()), ()).defaults(Defaults::V1).blobs(blobs);
+        for builder in [builder, with_objects] {
+            let engine = builder.saga::<monthly_export>().start().await?;
             let outcome = engine.start(monthly_export(50_000)).await?.outcome().await?;
             let RunOutcome::Completed((file, 50_000)) = outcome else { panic!("{outcome:?}") };
             let first = engine.read_blob(&file).await?.next().await?.ok_or("the blob is empty")?;

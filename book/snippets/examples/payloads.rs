@@ -1,23 +1,38 @@
-//! A codec that encrypts payloads, and a key rotation while a run is open.
+//! A redacted input, a codec that encrypts payloads, and a key rotation while a run is open.
 
-use book_snippets::settings;
+use book_snippets::{ApiError, Shop, settings};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    CodecError, Engine, PayloadCodec, RunOutcome, Saga, saga,
+    CodecError, Engine, PayloadCodec, RunOutcome, Saga, StepCx, StepError, saga, step,
     store::{MemoryStore, Store},
     time::millis,
 };
 
+// ANCHOR: redact
+#[step(no_undo, not_idempotent, redact(code))]
+pub async fn send_voucher(cx: &StepCx<Shop>, to: &str, code: &str) -> Result<(), ApiError> {
+    cx.env().mail.send(to, &format!("Your voucher: {code}")).await
+}
+// ANCHOR_END: redact
+
+#[saga(version = 1, owner = "shop")]
+pub async fn gift(cx: &mut Saga, to: String, code: String) -> Result<(), StepError<ApiError>> {
+    send_voucher(cx, &to, &code).await?;
+    Ok(())
+}
+
 /// A placeholder for an authenticated cipher. It is not secure.
 mod cipher {
-    pub(crate) fn encrypt(key: u8, plain: &[u8]) -> Vec<u8> {
+    pub(crate) type Key = u8;
+
+    pub(crate) fn encrypt(key: Key, plain: &[u8]) -> Vec<u8> {
         plain.iter().map(|byte| byte ^ key).chain([key]).collect()
     }
 
-    pub(crate) fn decrypt(key: u8, ciphertext: &[u8]) -> Option<Vec<u8>> {
+    pub(crate) fn decrypt(key: Key, ciphertext: &[u8]) -> Option<Vec<u8>> {
         let (last, ciphertext) = ciphertext.split_last()?;
         (*last == key).then(|| ciphertext.iter().map(|byte| byte ^ key).collect())
     }
@@ -25,7 +40,7 @@ mod cipher {
 
 // ANCHOR: codec
 struct Vault {
-    keys: BTreeMap<u8, u8>, // by key ID
+    keys: BTreeMap<u8, cipher::Key>, // by key ID
     newest: u8,
 }
 
@@ -76,4 +91,16 @@ async fn main() -> Result<(), Box<dyn Error>> {
 #[test]
 fn payloads_are_encrypted_and_survive_a_key_rotation() -> Result<(), Box<dyn Error>> {
     main()
+}
+
+#[tokio::test]
+async fn a_redacted_input_is_hidden_but_stored() -> Result<(), Box<dyn Error>> {
+    let store = Arc::new(MemoryStore::new());
+    let engine = Engine::builder(store.clone(), Shop::default()).saga::<gift>().settings(settings()).start().await?;
+    let run = engine.start(gift("ada@example.com".to_owned(), "GIFT-1234".to_owned())).await?;
+    assert_eq!(run.outcome().await?, RunOutcome::Completed(()));
+    let shown = format!("{:?}", run.steps().await?);
+    assert!(shown.contains("ada@example.com") && !shown.contains("GIFT-1234"), "{shown}");
+    assert!(String::from_utf8(store.journal(run.id(), 0, 1).await?.remove(0).body)?.contains("GIFT-1234"));
+    Ok(())
 }

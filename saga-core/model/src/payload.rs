@@ -20,6 +20,22 @@ pub const LARGEST_PAYLOAD: usize = 1 << 20;
 /// With a codec, a payload also holds the encoded bytes, which are stored instead of the JSON. A payload that was
 /// loaded but not yet decoded has only the encoded bytes. One that is still in the blob store, or in pieces, has
 /// neither form.
+///
+/// Inputs, outputs, errors, signals, answers, published state, and the results of `now` and `new_uuid` are payloads.
+///
+/// # Values that several steps receive
+///
+/// A large value is stored once per run. Suppose that a step receives a document unchanged from the run's input, an
+/// output, a signal or an earlier step's inputs. The step's journal entry then refers to the earlier entry. The value
+/// can have another parameter name, or be a field or an item of a parameter. A child has its own journal, and its own
+/// copy. "Limits and defaults" in the book says which values count as large.
+///
+/// Steps and undos still get the whole inputs, and the size limit applies to the whole. Operators see the whole inputs
+/// too, but with a placeholder for a value whose earlier entry is in a blob store.
+///
+/// SQL queries, exports and `Store::journal` return the stored form, `{"pieces": <payload>}`. That payload has a `list`
+/// of pieces, and the `sha256` of their concatenation. Each piece is a literal text, or a byte range
+/// `{"entry", "start", "length"}` in the JSON of an earlier payload.
 #[derive(Clone)]
 pub struct Payload {
     plain: Option<Arc<[u8]>>,
@@ -94,7 +110,23 @@ pub type CodecError = Box<dyn std::error::Error + Send + Sync>;
 /// - `decode` must return exactly the bytes that `encode` got. `encode` may return different bytes each time, as a
 ///   cipher with a random nonce does.
 /// - After a key rotation, the codec must still decode old payloads. It can identify the key by a leading byte.
-/// - Payloads that were stored before a codec was set are read unchanged.
+/// - Payloads that were stored before a codec was set are read unchanged. An encoded payload is stored as
+///   `{"coded": "<Base64>"}`.
+///
+/// # Without the right codec
+///
+/// A wrong encryption key or damaged data quarantines the run until the key is restored. Operators see the codec's
+/// error, and nothing is overwritten. A client with the wrong key or no codec gets [`PayloadError::Undecodable`].
+///
+/// Operators without the codec see only that a value is encoded. If the workers have a codec, or the run is encoded,
+/// such operators cannot send signals, enter values, report outputs or start runs, because their input would be stored
+/// in plain text. Pass the codec to `OperatorClient::with_codec`, or build the command with it, as the crate `saga-cli`
+/// describes.
+///
+/// # Run keys
+///
+/// Run keys work with a codec. A repeated start costs one extra read, to decode the stored input and compare it. The
+/// store keeps no digest of an encoded input, because an attacker could test guesses against it.
 pub trait PayloadCodec: Send + Sync + 'static {
     /// Encodes a payload for storage.
     ///

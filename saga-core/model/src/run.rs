@@ -99,6 +99,8 @@ impl fmt::Display for CallNumber {
 /// | `chrono` | `DateTime` in any time zone | `DateTime<Utc>` |
 /// | `time` | `OffsetDateTime`, `UtcDateTime` | `OffsetDateTime` in UTC, `UtcDateTime` |
 ///
+/// `sleep_until`, a wait's `until` and a start's `at` take these types directly, without `.into()`.
+///
 /// Their values are rounded up to a microsecond, so that a sleep never ends early. Times before 1970 are kept. A time
 /// outside the range of the target type becomes its earliest or latest value, which here is [`Timestamp::LATEST`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
