@@ -8,9 +8,9 @@ use std::time::Duration;
 use typed_sagas::http::segment;
 use typed_sagas::{CheckResult, prelude::*};
 
-// ANCHOR: authorize
 pub(crate) const TIMEOUT: Duration = seconds(30);
 
+// ANCHOR: authorize
 /// Holds the amount on the customer's card.
 #[step(
     name = "payments.authorize",
@@ -27,6 +27,7 @@ pub async fn authorize(cx: &StepCx<Payments>, order_id: &str, card: &str, cents:
     let payment = json!({ "order_id": order_id, "card": card, "cents": cents });
     Ok(cx.env().0.post("/payments").json(&payment).send(cx).await?.json()?)
 }
+// ANCHOR_END: authorize
 
 async fn void(cx: &UndoCx<Payments>) -> Result<(), PaymentError> {
     cx.env().0.delete(format!("/holds/{}", segment(cx.effect_key()))).send(cx).await?;
@@ -59,7 +60,6 @@ async fn find_capture(cx: &StepCx<Payments>, hold: Done<authorize>) -> Result<Ch
         None => Ok(CheckResult::NotApplied),
     }
 }
-// ANCHOR_END: authorize
 
 // ANCHOR: refund
 /// Returns a part of a captured payment. We owe this money, so a refusal opens a review.

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 use typed_sagas::prelude::*;
 
-// ANCHOR: payment
 /// A payment at the provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -14,7 +13,6 @@ pub struct Payment {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cents: Option<i64>,
 }
-// ANCHOR_END: payment
 
 impl Payment {
     /// Creates a payment with this ID, for example for a stub.
@@ -28,7 +26,6 @@ impl Payment {
     }
 }
 
-// ANCHOR: signal
 /// The provider's verdict on a payment, which arrives by webhook.
 #[derive(Debug, Serialize, Deserialize, Signal)]
 #[signal(name = "payments.fraud_check")]
@@ -36,4 +33,3 @@ pub struct FraudCheck {
     /// Whether the payment is safe to capture.
     pub passed: bool,
 }
-// ANCHOR_END: signal

@@ -13,7 +13,6 @@ fn open_runs_survive_this_release() {
 }
 // ANCHOR_END: lock
 
-// ANCHOR: old_path
 #[test]
 fn only_new_runs_approve_the_hold() {
     for (version, approved) in [(1, false), (2, true)] {
@@ -28,7 +27,6 @@ fn only_new_runs_approve_the_hold() {
         assert_eq!(provider.ledger().payments[0].approved, approved);
     }
 }
-// ANCHOR_END: old_path
 
 #[test]
 fn a_payment_of_the_first_release_keeps_its_json() {
