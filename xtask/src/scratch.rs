@@ -20,6 +20,9 @@ impl Scratch {
         if std::env::var_os("TMPDIR").is_some() {
             return None;
         }
+        if forbids_programs(&std::fs::read_to_string("/proc/mounts").unwrap_or_default()) {
+            return None;
+        }
         let usage = Command::new("df").args(["-Pk", SHARED_MEMORY]).output().ok()?;
         available_kib(&String::from_utf8_lossy(&usage.stdout)).filter(|available| *available >= REQUIRED_KIB)?;
         let folder = Path::new(SHARED_MEMORY).join(format!("saga-tests-{}", std::process::id()));
@@ -35,6 +38,15 @@ impl Drop for Scratch {
     }
 }
 
+/// Returns whether the shared memory is mounted with `noexec`, as it is by default in Docker. Tests run programs from
+/// `TMPDIR`: each doctest is such a program.
+fn forbids_programs(mounts: &str) -> bool {
+    // A later mount hides an earlier one at the same place.
+    let mount = mounts.lines().rfind(|line| line.split(' ').nth(1) == Some(SHARED_MEMORY));
+    let options = mount.and_then(|line| line.split(' ').nth(3)).unwrap_or_default();
+    options.split(',').any(|option| option == "noexec")
+}
+
 /// Parses the output of `df -Pk`.
 fn available_kib(usage: &str) -> Option<u64> {
     usage.lines().nth(1)?.split_whitespace().nth(3)?.parse().ok()
@@ -42,7 +54,14 @@ fn available_kib(usage: &str) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use super::available_kib;
+    use super::{available_kib, forbids_programs};
+
+    #[test]
+    fn shared_memory_that_cannot_run_a_program_is_recognized() {
+        let docker = "proc /proc proc rw,noexec 0 0\nshm /dev/shm tmpfs rw,nosuid,nodev,noexec,size=5242880k 0 0\n";
+        assert!(forbids_programs(docker));
+        assert!(!forbids_programs(&format!("{docker}tmpfs /dev/shm tmpfs rw,nosuid,size=5242880k 0 0\n")));
+    }
 
     #[test]
     fn the_available_space_is_read_from_df() {
