@@ -1,4 +1,4 @@
-//! Updates the goldens (expected outputs): compiler messages, macro expansions, the book's list of faults, and the
+//! Updates the goldens (expected outputs): compiler messages, macro expansions, the list of faults, and the
 //! trace of the engine's decisions.
 
 use crate::command::run_command;
@@ -8,7 +8,7 @@ use std::process::Command;
 
 /// A nextest filter for the tests that have goldens.
 const GOLDEN_TESTS: &str =
-    "package(saga-tests) | package(saga-macros) | test(the_book_shows_this_list) | test(golden_trace)";
+    "package(saga-tests) | package(saga-macros) | test(the_readme_shows_this_list) | test(golden_trace)";
 
 /// Records the goldens, then runs the same tests again to verify that the output is reproducible.
 pub(crate) fn run(workspace: &Workspace) -> Result<()> {

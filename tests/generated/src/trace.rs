@@ -73,7 +73,7 @@ impl Traces {
             return Ok(compared);
         }
         Err(format!(
-            "the engine decides differently in the families {changed:?}. See how in book/src/searching-for-bugs.md; \
+            "the engine decides differently in the families {changed:?}. See how in docs/searching-for-bugs.md; \
              if the change is deliberate, run `cargo xtask bless`"
         ))
     }

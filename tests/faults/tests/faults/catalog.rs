@@ -102,7 +102,7 @@ fn every_test_is_listed_and_cites_its_source() {
     }
 }
 
-/// Formats a test for the book: its name, and its file if it is in another binary.
+/// Formats a test for the README: its name, and its file if it is in another binary.
 fn location(test: &Test) -> String {
     let Test { name, file, here } = test;
     if here.is_none() {
@@ -129,7 +129,7 @@ than the report proposed, the test's comment says so. A part that has no test ye
 `cargo xtask bless` generates this page from the lists in `tests/faults`.
 ";
 
-fn chapter() -> String {
+fn readme() -> String {
     let mut text = INTRODUCTION.to_owned();
     for (subject, faults) in SUBJECTS {
         writeln!(text, "\n## {subject}\n\n| | fault | this engine | tests |\n| --- | --- | --- | --- |").unwrap();
@@ -147,15 +147,15 @@ fn chapter() -> String {
 }
 
 #[test]
-fn the_book_shows_this_list() {
-    let path = root().join("book/src/faults-seen-in-production.md");
+fn the_readme_shows_this_list() {
+    let path = root().join("tests/faults/README.md");
     if std::env::var_os("UPDATE_GOLDENS").is_some() {
-        std::fs::write(&path, chapter()).unwrap();
+        std::fs::write(&path, readme()).unwrap();
     }
     let shown = std::fs::read_to_string(&path).unwrap_or_default();
     assert_eq!(
         shown,
-        chapter(),
-        "regenerate the page: UPDATE_GOLDENS=1 cargo test -p saga-faults --test faults the_book"
+        readme(),
+        "regenerate the page: UPDATE_GOLDENS=1 cargo test -p saga-faults --test faults the_readme"
     );
 }

@@ -1,5 +1,5 @@
 //! Regression tests for faults seen in production, run on every store with one worker and with three. Each module
-//! covers one subject, and its `FAULTS` list is the source of the book's page.
+//! covers one subject, and its `FAULTS` list is the source of this crate's README.
 //!
 //! `SAGA_TEST_STORES` selects the stores, for example `sqlite,mysql`.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
