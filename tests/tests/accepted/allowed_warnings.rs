@@ -15,13 +15,11 @@ async fn pause(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-// ANCHOR: allowed
 #[saga(version = 1, owner = "me", allow(half_done))]
 pub async fn as_many_as_possible(cx: &mut Saga, ids: Vec<u64>) -> Result<bool, Refusal> {
     let slots = all!(cx, id in ids => { Ok(*reserve(cx, id).await?) }).await;
     Ok(slots.is_ok())
 }
-// ANCHOR_END: allowed
 
 #[saga(version = 1, owner = "me", allow(busy_loop, dropped_answer))]
 pub async fn allows_two_warnings(cx: &mut Saga) -> Result<(), Refusal> {
