@@ -43,8 +43,10 @@ usage: cargo xtask <task>
       --only TEXT        run only the cases whose names contain this text
   compat                 check that the public items, JSON keys, programs and stored runs of earlier releases still work
   book                   update the code snippets in the book and the README from their source files
+  site                   build the book and the API documentation in target/site, and check all links
   tutorial               follow the book's tutorial in an empty folder, and compare the output
   install-check          install the library outside the checkout, from packages and from git, and run the README's program
+  release                require the project's addresses, and publish the packages in a dry run
   bless                  update the goldens (compiler messages, macro expansions, the trace); review the diff before committing
   bench compile [..]     measure what #[step] and #[saga] add to `cargo check`, compared with plain async fns
       --builds           instead measure cold builds and rebuilds of the README's program and of an application
@@ -83,6 +85,10 @@ pub(crate) enum Task {
     Compat,
     /// Update the book's code snippets.
     Book,
+    /// Build the site.
+    Site,
+    /// Prepare the packages of a release.
+    Release,
     /// Follow the tutorial.
     Tutorial,
     /// Install the library as a new user would.
@@ -110,6 +116,8 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, lexopt::Error> {
         Arg::Value(name) if name == "conformance" => forward(&mut parser, Task::Conformance)?,
         Arg::Value(name) if name == "compat" => Task::Compat,
         Arg::Value(name) if name == "book" => Task::Book,
+        Arg::Value(name) if name == "site" => Task::Site,
+        Arg::Value(name) if name == "release" => Task::Release,
         Arg::Value(name) if name == "tutorial" => Task::Tutorial,
         Arg::Value(name) if name == "install-check" => Task::InstallCheck,
         Arg::Value(name) if name == "bless" => Task::Bless,

@@ -1,6 +1,7 @@
 //! `cargo xtask`: the development tasks of this workspace. Each task has its own module.
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a command-line program")]
 
+mod addresses;
 mod arguments;
 mod bless;
 mod bodies;
@@ -18,8 +19,10 @@ mod install;
 mod metamorphic;
 mod mutants;
 mod neighbours;
+mod release;
 mod runners;
 mod scratch;
+mod site;
 mod stage;
 mod suite;
 mod tools;
@@ -68,6 +71,8 @@ fn run_task(task: &Task) -> Result<()> {
         Task::Conformance(forwarded) => databases::conformance(&Workspace::find()?, forwarded),
         Task::Compat => compat::run(&with_tools(compat::NEEDS)?),
         Task::Book => book::write(&Workspace::find()?),
+        Task::Site => site::build(&with_tools(site::NEEDS)?),
+        Task::Release => release::prepare(&Workspace::find()?),
         Task::Tutorial => book::follow_tutorial(&with_tools(book::TUTORIAL_NEEDS)?),
         Task::InstallCheck => install::check(
             &Workspace { incremental: false, ..with_tools(install::NEEDS)? },

@@ -72,7 +72,7 @@ pub(super) fn library(workspace: &Workspace, settings: &str) -> String {
 
 /// Returns the dependency lines in the book's installation page that contain `text`, with the checkout as their source.
 pub(super) fn from_book(workspace: &Workspace, text: &str) -> Result<Vec<String>> {
-    const PAGE: &str = "book/src/installation.md";
+    const PAGE: &str = "book/src/start/installation.md";
     const SOURCE: &str = "git = \"ADDRESS\", rev = \"COMMIT\"";
     let path = format!("path = {:?}", workspace.root.join("typed-sagas"));
     let page = files::read(&workspace.root.join(PAGE))?;

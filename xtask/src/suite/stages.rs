@@ -7,10 +7,10 @@ use super::{features, integrations, tests};
 use crate::command::run_command;
 use crate::stage::{Count, Failed, Stage};
 use crate::tools::Tool::{self, System};
-use crate::tools::crates::{CARGO_DENY, MDBOOK, NEXTEST};
+use crate::tools::crates::{CARGO_DENY, NEXTEST};
 use crate::tools::packages::{self, ACTIONLINT, MYSQL_8, POSTGRES_14, POSTGRES_18, TRAEFIK};
 use crate::workspace::Workspace;
-use crate::{Result, bodies, book, compat, compiler, fuzz, install, metamorphic, mutants, neighbours};
+use crate::{Result, bodies, book, compat, compiler, fuzz, install, metamorphic, mutants, neighbours, site};
 use saga_programs::Program;
 use std::process::{Command, Stdio};
 
@@ -33,6 +33,7 @@ pub(super) const FULL_ONLY: &[Stage] = &[
     EACH_FEATURE,
     NEIGHBOURS,
     WORKFLOW,
+    SITE,
     INSTALL,
     FUZZ,
     MUTANTS,
@@ -252,7 +253,7 @@ const FUZZ: Stage = Stage {
 const MUTANTS: Stage = Stage {
     name: "mutants",
     description: "the simulator finds every bug that is injected into the library",
-    remedy: "a missed mutant is a gap in the simulator: add the missing invariant or saga; see book/src/searching-for-bugs.md",
+    remedy: "a missed mutant is a gap in the simulator: add the missing invariant or saga; see docs/searching-for-bugs.md",
     needs: &[],
     run: |workspace| mutants::check(workspace).map(Count::passed).map_err(Failed::from),
 };
@@ -279,16 +280,24 @@ const METAMORPHIC: Stage = Stage {
 
 const BOOK: Stage = Stage {
     name: "book",
-    description: "the book builds, its links work, and every Rust snippet comes from a compiled file",
-    remedy: "run `cargo xtask book` to update the snippets; see CONTRIBUTING.md",
-    needs: &[Tool::Crate(&MDBOOK)],
-    run: |workspace| as_one_check(book::check(workspace).and_then(|()| book::build(workspace))),
+    description: "the links between Markdown pages work, and every Rust snippet comes from a compiled file",
+    remedy: "run `cargo xtask book` to update the snippets; see book/README.md",
+    needs: &[],
+    run: |workspace| as_one_check(book::check(workspace)),
+};
+
+const SITE: Stage = Stage {
+    name: "site",
+    description: "the book and the API documentation build, and every link in and between them works",
+    remedy: "fix the link or the citation; see book/README.md; alone: `cargo xtask site`",
+    needs: site::NEEDS,
+    run: |workspace| as_one_check(site::build(workspace)),
 };
 
 const TUTORIAL: Stage = Stage {
     name: "tutorial",
     description: "every page of the tutorial works as written, and prints what it shows",
-    remedy: "run `cargo xtask tutorial`, and fix the page or the library; see book/src/editing-the-book.md",
+    remedy: "run `cargo xtask tutorial`, and fix the page or the library; see book/README.md",
     needs: book::TUTORIAL_NEEDS,
     run: |workspace| as_one_check(book::follow_tutorial(workspace)),
 };
