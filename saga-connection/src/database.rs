@@ -35,6 +35,8 @@ use uuid::Uuid;
 ///
 /// The row holds the output as the journal does: encoded by the engine's codec if it has one, and otherwise as JSON,
 /// even if it is redacted. The undo erases the output, and [`Database::prune`] deletes the row.
+///
+#[doc = include_str!("docs/database.md")]
 pub struct Database<D: Driver> {
     pool: Arc<D::Pool>,
     store: Option<Arc<dyn SharedStore>>,

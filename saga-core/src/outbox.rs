@@ -1,6 +1,8 @@
 //! The transactional outbox: a step writes messages in its transaction, and a [`Relay`] delivers them after the commit.
 //!
-//! Messages with the same key are delivered in commit order.
+//! Messages with the same ordering key are delivered in commit order.
+//!
+#![doc = include_str!("docs/outbox.md")]
 
 pub use saga_store::outbox::{
     AfterFailure, Delivery, Message, MessageIds, Outbox, Publish, PublishError, Relay, RelayError, RelaySettings,

@@ -35,8 +35,15 @@ const RESET: &str = "ROLLBACK AND NO CHAIN; SET wait_timeout = @saga_wait_timeou
 /// The transaction of a `transactional` step. Use it like a connection: `sqlx::query(..).execute(&mut **tx)`.
 ///
 /// When the step returns, the engine commits the transaction together with the step's outcome. It rolls back if the
-/// step fails, times out or is lost. The server rejects your own `COMMIT`, and statements that would commit implicitly,
-/// such as `CREATE TABLE`. Savepoints work. Write only to InnoDB tables: other engines cannot roll back.
+/// step fails, times out or is lost.
+///
+/// - It is an XA transaction, so the server rejects your own `COMMIT`, and statements that would commit implicitly,
+///   such as `CREATE TABLE` and `TRUNCATE`. Savepoints work.
+/// - A deadlock rolls back the whole transaction, so a step that ignores one counts as refused. Any other failed
+///   statement undoes only itself.
+/// - Write only to InnoDB tables, because other engines cannot roll back.
+/// - Restore any session variable that you change, because the engine commits on the same connection.
+/// - On MySQL, the step can use temporary tables only if an administrator has turned `xa_detach_on_prepare` off.
 ///
 /// The transaction has the level from [`MySqlOptions::isolation_level`](crate::MySqlOptions::isolation_level), or else
 /// that of the pool's connections, which is `REPEATABLE READ` by default.

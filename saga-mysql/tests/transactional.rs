@@ -15,14 +15,12 @@ use sqlx::{Connection, Executor};
 use std::sync::Arc;
 use std::time::Duration;
 
-// ANCHOR: step
 #[step(transactional, irreversible, retry(max_attempts = 5, initial_interval = "1ms"))]
 pub async fn record(_cx: &StepCx<MySqlStore>, tx: &mut MySqlTransaction, number: i32) -> Result<(), PlainFailure> {
     sqlx::query("INSERT INTO orders VALUES (?)").bind(number).execute(&mut **tx).await?;
     tx.publish("orders", "key", number.to_string()).await?;
     Ok(())
 }
-// ANCHOR_END: step
 
 #[saga(version = 1, owner = "shop")]
 pub async fn order(cx: &mut Saga, number: i32) -> Result<(), PlainFailure> {

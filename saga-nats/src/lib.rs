@@ -28,14 +28,16 @@ const MESSAGE_TOO_LARGE: u32 = 10_054;
 
 /// Publishes outbox messages to JetStream, using each message's topic as its subject.
 ///
-/// Each publish waits for a stream to acknowledge it. If none does, the relay retries the message.
+/// Each publish waits for a stream to acknowledge it. Until a stream covers the subject, the message stays in the
+/// outbox, and the relay retries it.
 ///
 /// A step cannot write a message that NATS would never accept: the topic must be a valid subject, and the body must fit
 /// the server's `max_payload`. A message that exceeds its stream's `max_msg_size` becomes a dead letter.
 ///
 /// By default, the server acknowledges a message up to two minutes before it is synced to disk. Set
 /// `sync_interval: always` in the `jetstream` section of its configuration, so that a message that has left the outbox
-/// survives a power failure.
+/// survives a power failure. Without that setting, three replicas on separate power supplies reduce the risk, but do
+/// not remove it.
 ///
 /// The `Nats-Msg-Id` header carries [`Message::id`]. A stream drops duplicates within its `duplicate_window`, which
 /// defaults to two minutes. Beyond that window, consumers must deduplicate by this header.

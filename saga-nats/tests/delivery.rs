@@ -70,7 +70,6 @@ impl Drop for Server {
     }
 }
 
-// ANCHOR: relay
 async fn to_nats(
     outbox: impl Outbox,
     address: &str,
@@ -79,7 +78,6 @@ async fn to_nats(
     let nats = Nats::new(async_nats::connect(address).await?); // nats.example:4222
     Ok(Relay::start(outbox, nats, settings))
 }
-// ANCHOR_END: relay
 
 /// Calls the JetStream API, retrying while the server is down.
 async fn call_api(client: &Client, endpoint: &str, request: &Value) -> Value {

@@ -47,9 +47,23 @@ async fn prepare_commit(transaction: &mut PgConnection) -> Result<String, sqlx::
 ///
 /// When the step returns, the engine commits the transaction together with the step's outcome. It rolls back if the
 /// step fails, times out or is lost. Do not commit it yourself, or the effect would exist without a journal entry. As
-/// always in PostgreSQL, a failed statement aborts the whole transaction: return an error, or use a savepoint.
+/// always in PostgreSQL, a failed statement aborts the whole transaction: return an error, or use a savepoint. A step
+/// that ignores the error and returns `Ok` counts as refused.
 ///
-/// The transaction has the pool's default isolation level, unless the step starts with `SET TRANSACTION`.
+/// # Isolation levels
+///
+/// The transaction has the pool's default isolation level, like your other transactions. A step can choose its own with
+/// `SET TRANSACTION ISOLATION LEVEL ..` as its first statement. Lease renewals, signals and the journal entries of
+/// other branches never conflict with it. A serialization failure or a deadlock has these results:
+///
+/// | PostgreSQL reports it | result |
+/// | --- | --- |
+/// | for a statement of the step | the step gets the error. As a `PlainFailure` it is transient, and uses up one attempt |
+/// | for `tx.publish` | the step gets the error, which counts as a failure of the database, not of the step |
+/// | at the commit | the step runs again after its backoff, without using up an attempt |
+///
+/// Above `READ COMMITTED`, PostgreSQL commits the step with its journal entry, and the store then updates the run's
+/// row. If the worker dies in between, lists show the run's previous status until another worker continues it.
 pub struct PgTransaction {
     borrowed: Borrowed,
     pub(crate) statements: Arc<Statements>,

@@ -71,8 +71,10 @@ fn deny_commit() -> impl FnMut(AuthContext<'_>) -> Authorization + Send + 'stati
 /// When the step returns, the engine commits the transaction together with the step's outcome. It rolls back if the
 /// step fails, times out or is lost. SQLite rejects your own `COMMIT` as "not authorized".
 ///
-/// While the transaction is open, no other connection can write to the file, and no worker can renew its leases. Keep
-/// such a step short: do nothing in it but database work.
+/// While the transaction is open, no other connection can write to the file, so no worker can renew its leases, and the
+/// run's other branches wait. Keep such a step short: do nothing in it but database work.
+///
+/// The store must be a file, because an in-memory store has only one connection.
 pub struct SqliteTransaction {
     connection: Connection,
     pub(crate) clock: Arc<dyn Clock>,

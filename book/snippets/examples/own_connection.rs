@@ -9,9 +9,9 @@ type AppResult<T> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 // ANCHOR: steps
 #[step(transactional(own_connection), compensable(undo = release))]
-async fn reserve(_cx: &StepCx<Database>, tx: &mut Transaction, article: &str) -> AppResult<i64> {
-    let insert = sqlx::query_scalar("INSERT INTO reservations (article) VALUES ($1) RETURNING id");
-    Ok(insert.bind(article).fetch_one(&mut **tx).await?)
+async fn reserve(_cx: &StepCx<Database>, tx: &mut Transaction, item: &str) -> AppResult<i64> {
+    let insert = sqlx::query_scalar("INSERT INTO reservations (item) VALUES ($1) RETURNING id");
+    Ok(insert.bind(item).fetch_one(&mut **tx).await?)
 }
 
 async fn release(_cx: &UndoCx<Database>, tx: &mut Transaction, id: &i64) -> AppResult<()> {
@@ -40,7 +40,7 @@ async fn engine(store: Arc<MemoryStore>, pool: PgPool) -> AppResult<Engine<Datab
 async fn a_violated_constraint_undoes_the_order() -> AppResult<()> {
     let cluster = saga_cluster::Cluster::start()?;
     let pool = PgPool::connect(&cluster.url()).await?;
-    sqlx::query("CREATE TABLE reservations (id bigserial, article text UNIQUE)").execute(&pool).await?;
+    sqlx::query("CREATE TABLE reservations (id bigserial, item text UNIQUE)").execute(&pool).await?;
     let engine = engine(Arc::new(MemoryStore::new()), pool.clone()).await?;
     let run = engine.start(order("pen".to_owned(), "pen".to_owned())).await?;
     assert!(matches!(run.outcome().await?, RunOutcome::Refused(error) if error.to_string().contains("23505")));

@@ -1,4 +1,5 @@
-//! The book's Diesel code, and the same step with diesel-async, both with Diesel's query builder.
+//! The Diesel code that the documentation of `Database` shows, and the same step with diesel-async, both with Diesel's
+//! query builder.
 
 use diesel::r2d2::{ConnectionManager, Pool};
 use diesel::{Connection, ExpressionMethods, PgConnection, QueryDsl};

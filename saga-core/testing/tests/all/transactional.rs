@@ -59,7 +59,6 @@ fn a_body_test_needs_no_store() {
 
 #[test]
 fn a_simulation_needs_no_store() {
-    // ANCHOR: simulate
     #[derive(Environment)]
     struct Remotes {
         gateway: Gateway,
@@ -67,7 +66,6 @@ fn a_simulation_needs_no_store() {
     without_store!(Remotes, SqliteStore);
 
     let simulation = explore(order).environment(|_| Remotes { gateway: Gateway::default() }).output::<deduct>(|| 2);
-    // ANCHOR_END: simulate
     simulation.output::<charge>(|| 7).faults(1).prove();
 
     struct Nothing;

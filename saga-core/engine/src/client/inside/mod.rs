@@ -30,6 +30,8 @@ impl<S: SagaType> StartRun<S> {
     /// result. With a `SqliteStore`, pass rusqlite's `&tx`; the call blocks, as rusqlite does. For another
     /// PostgreSQL driver, pass the `Database` of its adapter instead of the store.
     ///
+    /// [`Uncommitted`] describes the locks and conflicts on each database.
+    ///
     /// # Errors
     /// Fails like an awaited start. The transaction remains usable after [`ClientError::Refused`]. After
     /// [`StoreError::Unavailable`](saga_store::StoreError::Unavailable), which includes a conflict with another
@@ -93,6 +95,8 @@ impl<S: SagaType> FindRun<'_, S> {
 }
 
 /// A run of the saga `S` inside your open transaction on the store `D`. Workers see your changes once you commit.
+///
+#[doc = include_str!("../../docs/in_transaction.md")]
 pub struct Uncommitted<S, D> {
     handle: Handle<S>,
     store: D,
@@ -178,8 +182,8 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
 
     /// Commits the transaction, wakes the workers, and returns a handle that can wait for the run.
     ///
-    /// You can also commit the transaction yourself. Workers then find the run at their next poll, and [`Client::run`]
-    /// returns a handle.
+    /// You can also commit the transaction yourself. Workers then find the run at their next poll, and the metric
+    /// `saga_runs_started_total` does not count it. [`Client::run`] returns a handle.
     pub fn commit<'a>(self, tx: D::Transaction<'a>) -> D::Answer<'a, Result<Handle<S>, D::Error>> {
         let Uncommitted { handle, store } = self;
         store.commit_then(tx, move || after_commit(handle))
