@@ -14,6 +14,14 @@
 //! - The server's clock decides which runs are due. Idle workers are woken by `NOTIFY`, and also poll.
 //! - If the response to a commit is lost, the store looks up whether the commit succeeded.
 //! - A URL can list a primary and its standbys. The store follows failovers: see [`PgOptions::replicated`].
+//!
+#![doc = include_str!("docs/connections.md")]
+//!
+#![doc = include_str!("docs/failover.md")]
+//!
+#![doc = include_str!("docs/urls.md")]
+//!
+#![doc = include_str!("docs/compatible.md")]
 
 mod backend;
 mod batches;

@@ -111,12 +111,16 @@ impl PgOptions {
         self
     }
 
-    /// Opens no connection besides those of the pool, and holds none between requests. Use this for a process that has a
-    /// `Client` and no worker. The pool may lead to a transaction pooler, such as PgBouncer in transaction mode.
+    /// Opens no connection besides those of the pool, and holds none between requests. Use this for a process that has
+    /// a `Client` or an `OperatorClient`, and no worker. The pool may lead to a transaction pooler, such as PgBouncer in
+    /// transaction mode.
     ///
-    /// Each request is then one transaction, which costs a few more round trips, and a caller that waits for a run polls.
-    /// The store must [exist](PgOptions::existing), and an engine cannot start on it. [`PgOptions::replicated`] still adds
-    /// its connection.
+    /// - Each request is one transaction, which costs a few more round trips. The store's settings last only for that
+    ///   transaction, so commits are durable and your sessions are unchanged. `transaction_timeout` is not overridden.
+    /// - The store notifies workers, but does not listen, so a caller that waits for a run polls.
+    /// - The store must [exist](PgOptions::existing). `saga store migrate` therefore rejects `--pool-only`.
+    /// - An engine refuses `start` and `run_due` on such a store, because a busy pool could delay its lease renewals.
+    /// - [`PgOptions::replicated`] still adds its connection.
     #[must_use]
     pub fn pool_only(mut self) -> PgOptions {
         self.pool_only = true;
@@ -146,6 +150,9 @@ impl PgOptions {
     /// Declares that the server's storage layer makes each commit durable and replicates it, as with Neon and Amazon
     /// Aurora. The store then accepts `fsync = off`, and [`PgOptions::replicated`] requires neither a standby nor a
     /// timeline. The URL must have a single host.
+    ///
+    /// On Aurora, `replicated` fails without this option, because `pg_current_wal_lsn()` needs `wal_level = logical`
+    /// there. This follows public documentation and reports: neither service was tested.
     ///
     /// The store cannot verify this. On an ordinary server without `fsync`, a crash loses commits, and steps then run
     /// again.

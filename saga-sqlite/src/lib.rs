@@ -16,6 +16,8 @@
 //! - Several processes on one machine can use the same file. If another process has locked it, the store waits.
 //! - Each worker locks a file next to the database, so that others can take over its runs as soon as its process ends.
 //! - The tables and views are public. [`SCHEMA`] documents them, with queries for investigating an incident.
+//!
+#![doc = include_str!("docs/files.md")]
 
 mod backend;
 mod backup;

@@ -1,37 +1,54 @@
 //! Opening a PostgreSQL store, by URL or with an existing pool.
 
-use book_snippets::{Decision, Gateway, Publication, Submission, approval};
+use book_snippets::{ApiError, ReservationId, Shop};
+use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
-use typed_sagas::{Client, Defaults, Engine, PgOptions, PgStore, RunOutcome};
+use typed_sagas::{Client, Defaults, PgOptions, PgStore, prelude::*};
 
-// ANCHOR: postgres
-async fn engine(url: &str, gateway: &Gateway) -> Result<Engine<Gateway>, Box<dyn Error>> {
-    let store = Arc::new(PgStore::open(url).await?); // postgres://app@db.example/shop
-    Ok(Engine::builder(store, gateway.clone()).defaults(Defaults::V1).saga::<approval>().start().await?)
+#[step(compensable(undo = release), idempotent(key))]
+pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), item).await
 }
 
-/// Opens a store with the application's pool, in a custom schema.
-async fn shared(pool: sqlx::PgPool) -> Result<PgStore, Box<dyn Error>> {
-    Ok(PgOptions::pool(pool).schema("approvals").open().await?)
+pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
 }
-// ANCHOR_END: postgres
 
-// ANCHOR: pool_only
+#[derive(Debug, Serialize, Deserialize, Signal)]
+pub struct Paid;
+
+#[saga(version = 1, owner = "shop")]
+pub async fn order(cx: &mut Saga, item: String) -> Result<bool, StepError<ApiError>> {
+    reserve(cx, &item).await?;
+    Ok(signal::<Paid>(cx).within(days(3)).await.is_some())
+}
+
+async fn engine(url: &str, shop: Shop) -> Result<Engine<Shop>, Box<dyn Error>> {
+    // ANCHOR: postgres
+    // url: postgres://app@db.example/shop?sslmode=verify-full
+    let store = Arc::new(PgStore::open(url).await?);
+    let engine = Engine::builder(store, shop).defaults(Defaults::V1).saga::<order>().start().await?;
+    // ANCHOR_END: postgres
+    Ok(engine)
+}
+
 async fn client(pool: sqlx::PgPool) -> Result<Client, Box<dyn Error>> {
-    Ok(Client::new(Arc::new(PgOptions::pool(pool).pool_only().open().await?)))
+    // ANCHOR: pool_only
+    let client = Client::new(Arc::new(PgOptions::pool(pool).pool_only().open().await?));
+    // ANCHOR_END: pool_only
+    Ok(client)
 }
-// ANCHOR_END: pool_only
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
     let cluster = saga_cluster::Cluster::start()?;
-    let _engine = engine(&cluster.url(), &Gateway::default()).await?;
+    let _engine = engine(&cluster.url(), Shop::default()).await?;
     let client = client(sqlx::PgPool::connect(&cluster.url()).await?).await?;
-    let run = client.start(approval(Submission { title: "On tides".to_owned() })).key("tides#1").await?;
-    run.send(Decision::Approve).await?;
-    assert!(matches!(run.outcome().await?, RunOutcome::Completed(Publication(_))));
-    shared(sqlx::PgPool::connect(&cluster.url()).await?).await?;
+    let run = client.start(order("pen".to_owned())).key("order-1").await?;
+    run.send(Paid).await?;
+    assert_eq!(run.outcome().await?, RunOutcome::Completed(true));
+    PgOptions::pool(sqlx::PgPool::connect(&cluster.url()).await?).schema("orders").open().await?;
     Ok(())
 }
 

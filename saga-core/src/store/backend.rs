@@ -20,12 +20,9 @@
 //!
 //! For speed, override [`Backend::commit`] with a [fast path](Operation::fast_path).
 //!
-//! Four features have separate, optional traits: transactional steps
-//! ([`TransactionalStore`](super::TransactionalStore)), starting runs in the caller's transaction
-//! ([`JoinsTransactions`](crate::inside::JoinsTransactions)), the [outbox](crate::outbox::Outbox) and
-//! [blobs](crate::blobs::BlobStore). Implement them on your own type that holds the kernel, and let [`impl_store!`]
-//! implement the other store traits. To write to runs, an implementation of the first trait calls [`execute`], and
-//! one of the second calls [`Request::perform_in`](crate::inside::Request::perform_in).
+//! [Writing a store](#writing-a-store) goes through these steps with a complete backend for one file.
+//! [A server with many writers](#a-server-with-many-writers) adds what a database server needs. Transactional steps,
+//! starts in the caller's transaction, the outbox and blobs have [optional traits](#optional-traits).
 //!
 //! # Typed replies
 //!
@@ -50,8 +47,7 @@
 //!
 //! # Example
 //!
-//! This backend only delegates to [`MemoryBackend`]. The book's chapter "Writing a store" builds a complete one, and
-//! the crate `saga-mysql` is a complete one for a server.
+//! This backend only delegates to [`MemoryBackend`].
 //!
 //! ```
 //! use saga_core::Timestamp;
@@ -93,6 +89,12 @@
 //! let store: Arc<dyn OperatorStore> = Arc::new(MyStore { kernel: Kernel::new(backend) });
 //! # drop(store);
 //! ```
+//!
+#![doc = include_str!("../docs/writing_a_store.md")]
+//!
+#![doc = include_str!("../docs/a_server_with_many_writers.md")]
+//!
+#![doc = include_str!("../docs/implementing_store_directly.md")]
 
 #[doc(hidden)]
 pub use saga_store::backend::OperationStore;

@@ -1,4 +1,4 @@
-//! The backend that the chapter "Writing a store" builds: one SQLite connection, and only the public API.
+//! The backend that the documentation of `store::backend` builds: one SQLite connection, and only the public API.
 
 mod claim;
 mod file_backend;
