@@ -14,6 +14,8 @@
 //! - If the response to a commit is lost, the store looks up whether the commit succeeded.
 //!
 //! The crate uses only the public interface in `saga_core::store::backend`, so it is also a model for other stores.
+//!
+#![doc = include_str!("docs/server.md")]
 
 mod backend;
 mod blobs;
