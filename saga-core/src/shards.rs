@@ -6,5 +6,7 @@
 //! - [`ShardTable`] maps tenants to shards.
 //! - [`Shards`] holds a store, client or engine per shard, so that a failing shard does not block the others.
 //! - [`ShardedStore`] presents all shards to operators as one store.
+//!
+#![doc = include_str!("docs/shards.md")]
 
 pub use saga_operator::shards::{BadShardTable, ShardError, ShardTable, ShardedStore, Shards};

@@ -10,6 +10,13 @@ use std::collections::BTreeMap;
 ///
 /// Each worker enforces the limits that it was given, so give all workers of a store the same ones.
 ///
+/// A limit of 0 suspends a tenant. Its attempts in flight finish, and its signals and cancels are buffered. Its runs
+/// resume when a worker with a higher limit starts.
+///
+/// Limits have a cost. Starting a run takes two commits, because only the store knows how many runs the tenant has in
+/// progress. On PostgreSQL, only one worker with limits can claim runs at a time. On MySQL, claims always run one at a
+/// time, with or without limits.
+///
 /// ```
 /// # use saga_store::TenantLimits;
 ///
