@@ -1,28 +1,26 @@
-//! Two ways to serve the console: behind an application's own authentication, and standalone with tokens.
+//! Two ways to serve the console: behind an application's own authentication, and with the console's tokens.
 
 use axum::Router;
 use axum::extract::Request;
 use axum::middleware::{Next, from_fn};
 use axum::response::Response;
 use std::error::Error;
+use std::path::Path;
 use std::sync::Arc;
-use tokio::net::TcpListener;
 use typed_sagas::{
-    console::{Console, ConsoleServer, Users, fresh_token},
+    console::{Console, ConsoleServer, PeopleFile, fresh_token},
     operator::{OperatorClient, Principal, Role},
     store::audit::{Actor, ActorKind},
     store::{MemoryStore, OperatorStore},
 };
 
 // ANCHOR: mount
-/// Mounts the console at `/ops`.
 fn application(store: Arc<dyn OperatorStore>) -> Router {
     let console = Console::new(OperatorClient::new(store), |request| request.extensions.get::<Principal>().cloned());
     let console = console.logout_link("/logout");
     Router::new().nest_service("/ops", console.router()).layer(from_fn(your_login))
 }
 
-/// Your own authentication middleware. It adds a `Principal` to the requests of operators.
 async fn your_login(mut request: Request, next: Next) -> Response {
     if let Some(user) = your_user(&request) {
         let actor = Actor { id: user.to_owned(), name: user.to_owned(), kind: ActorKind::Person };
@@ -37,16 +35,16 @@ fn your_user(request: &Request) -> Option<&'static str> {
     request.headers().contains_key("x-anna").then_some("anna")
 }
 
-// ANCHOR: serve
-/// Serves the console standalone. `people` is the content of the token file.
-async fn serve(store: Arc<dyn OperatorStore>, people: &str, listener: TcpListener) -> Result<(), Box<dyn Error>> {
-    let served = ConsoleServer::new(OperatorClient::new(store), Users::read(people)?);
-    served.serve(listener, async { drop(tokio::signal::ctrl_c().await) }).await?;
-    Ok(())
+/// Mounts the console, with its own login page, at `/ops`.
+fn with_tokens(store: Arc<dyn OperatorStore>, people_json: &Path) -> Result<Router, Box<dyn Error>> {
+    let app = Router::new();
+    // ANCHOR: serve
+    let console = ConsoleServer::from_file(OperatorClient::new(store), PeopleFile::open(people_json)?);
+    let app = app.nest_service("/ops", console.router(true)); // `true`: the session cookie requires TLS
+    // ANCHOR_END: serve
+    Ok(app)
 }
-// ANCHOR_END: serve
 
-// ANCHOR: people
 /// Returns a token for Anna, and a token file that contains only its digest.
 fn people() -> (String, String) {
     let (token, digest) = fresh_token();
@@ -55,7 +53,6 @@ fn people() -> (String, String) {
     );
     (token, people)
 }
-// ANCHOR_END: people
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
@@ -71,11 +68,14 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert_eq!(app.oneshot(anonymous).await?.status(), StatusCode::UNAUTHORIZED);
 
     let (_, people) = people();
-    let listener = TcpListener::bind("127.0.0.1:0").await?;
-    let address = listener.local_addr()?;
-    let serving = tokio::spawn(async move { serve(store, &people, listener).await.map_err(|error| error.to_string()) });
-    assert!(tokio::net::TcpStream::connect(address).await.is_ok());
-    serving.abort();
+    let folder = tempfile::tempdir()?;
+    let file = folder.path().join("people.json");
+    std::fs::write(&file, people)?;
+    let app = with_tokens(store, &file)?;
+    let anonymous = app.clone().oneshot(Request::get("/ops/reviews").body(Body::empty())?).await?;
+    assert_eq!(anonymous.status(), StatusCode::SEE_OTHER);
+    assert!(anonymous.headers()["location"].to_str()?.starts_with("/ops/login"));
+    assert_eq!(app.oneshot(Request::get("/ops/login").body(Body::empty())?).await?.status(), StatusCode::OK);
     Ok(())
 }
 

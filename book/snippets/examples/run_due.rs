@@ -1,7 +1,7 @@
 //! A process that starts a run, executes what is due, and exits.
 #![allow(clippy::print_stdout, reason = "a command-line tool prints its result")]
 
-use book_snippets::{Gateway, GatewayError};
+use book_snippets::{ApiError, Shop, TrackingNumber};
 use std::error::Error;
 use std::path::Path;
 use std::sync::Arc;
@@ -9,23 +9,23 @@ use typed_sagas::time::{minutes, seconds};
 use typed_sagas::{Client, Defaults, Engine, Saga, SqliteStore, StepCx, StepError, saga, sleep, step};
 
 #[step(irreversible, idempotent(key))]
-pub async fn publish(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("publish", cx.key()).await
+pub async fn ship(cx: &StepCx<Shop>) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.ship(cx.key(), "order-7").await
 }
 
 #[saga(version = 1, owner = "support")]
-pub async fn release(cx: &mut Saga) -> Result<(), StepError<GatewayError>> {
-    publish(cx).await?;
+pub async fn order(cx: &mut Saga) -> Result<(), StepError<ApiError>> {
+    ship(cx).await?;
     sleep(cx, minutes(10)).await;
     Ok(())
 }
 
-async fn invoke(path: &Path, gateway: Gateway) -> Result<(), Box<dyn Error>> {
+async fn invoke(path: &Path, shop: Shop) -> Result<(), Box<dyn Error>> {
     // ANCHOR: run_due
     let store = Arc::new(SqliteStore::open(path)?);
-    let run = Client::new(store.clone()).start(release()).key("v1.2").await?;
+    let run = Client::new(store.clone()).start(order()).key("order-7").await?;
 
-    let builder = Engine::builder(store, gateway).defaults(Defaults::V1).saga::<release>();
+    let builder = Engine::builder(store, shop).defaults(Defaults::V1).saga::<order>();
     let report = builder.run_due(seconds(55)).await?;
 
     println!("{}", run.status().await?);
@@ -39,9 +39,9 @@ async fn invoke(path: &Path, gateway: Gateway) -> Result<(), Box<dyn Error>> {
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let (folder, gateway) = (tempfile::tempdir()?, Gateway::default());
-    invoke(&folder.path().join("sagas.db"), gateway.clone()).await?;
-    assert_eq!(gateway.effects(), ["publish"]);
+    let (folder, shop) = (tempfile::tempdir()?, Shop::default());
+    invoke(&folder.path().join("sagas.db"), shop.clone()).await?;
+    assert_eq!(shop.mock.effects(), ["ship"]);
     Ok(())
 }
 

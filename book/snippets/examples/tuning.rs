@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use typed_sagas::prelude::*;
 use typed_sagas::simulate::explore;
-use typed_sagas::{Defaults, EngineBuilder, Limit, MemoryStore};
+use typed_sagas::{Breaker, Defaults, EngineBuilder, Limit, MemoryStore};
 
 pub mod payments {
     use typed_sagas::prelude::*;
@@ -45,7 +45,7 @@ struct Config {
 fn configure(builder: EngineBuilder<Bank>, config: &Config) -> EngineBuilder<Bank> {
     payments::register(builder)
         .defaults(Defaults::V1)
-        .step_policy::<payments::authorize>(|policy| policy.timeout(config.timeout).max_attempts(3))
+        .step_policy::<payments::authorize>(|policy| policy.timeout(config.timeout).breaker(Breaker::named("payments")))
         .limit(Limit::named("payments").rate(config.per_second, seconds(1)))
         .owner::<payments::payment>(&config.team)
 }

@@ -35,22 +35,24 @@ pub enum HealthProblem {
         task: &'static str,
     },
     /// A background task has made no progress for much longer than its timeouts allow, usually because steps block the
-    /// runtime's threads. The engine is neither live nor ready.
+    /// runtime's threads. That takes two leases plus about 30 seconds. The engine is neither live nor ready.
     #[non_exhaustive]
     TaskStalled {
         /// The name of the task: `claim` or `renew`.
         task: &'static str,
     },
-    /// The store is unreachable, does not respond, or rejects writes. The engine is not ready until the store recovers.
+    /// The store is unreachable, rejects writes, or has not answered a lease renewal for 5 seconds (or half a lease, if
+    /// that is shorter). The engine stays live, but is not ready until the store recovers.
     #[non_exhaustive]
     StoreUnavailable {
         /// The message of the last error.
         error: String,
     },
-    /// [`Engine::stop`](super::Engine::stop) was called. The engine is not ready.
+    /// [`Engine::stop`](super::Engine::stop) was called. The engine stays live, but is not ready.
     Stopped,
     /// No live worker has registered the saga version of some open runs. The engine stays live and ready, because every
-    /// instance reports this problem, and only a deployment fixes it.
+    /// instance reports this problem, and only a deployment fixes it. Alert on the metric `saga_runs_without_worker`
+    /// instead.
     #[non_exhaustive]
     RunsWithoutWorker {
         /// The name of the saga.

@@ -30,6 +30,15 @@ const MIN_LEAVE_TIME: Duration = Duration::from_secs(2);
 ///
 /// Call [`Engine::stop`] before dropping it. Otherwise, other workers can take over its runs only when the leases
 /// expire or, on SQLite, when the process ends.
+///
+/// # Blocking code
+///
+/// Run blocking code in `tokio::task::spawn_blocking`. No timeout can stop a step that blocks its thread, and a few
+/// such steps stall the process. If the worker then cannot renew its leases, other workers take over its runs, and its
+/// attempts in flight get an unknown outcome.
+///
+/// When a step has blocked for a second, the process names the step in the log, in the metric
+/// `saga_threads_blocked_total`, and in [`Handle::status`](crate::Handle::status).
 #[doc(alias = "worker")]
 pub struct Engine<P = ()> {
     pub(crate) worker: Worker,

@@ -4,6 +4,8 @@ use saga_store::TenantLimits;
 use std::time::Duration;
 
 /// The settings of a worker. The defaults suit a service with one process.
+///
+#[doc = include_str!("../docs/scheduling.md")]
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Settings {
@@ -11,6 +13,9 @@ pub struct Settings {
     pub name: String,
     /// How long the worker keeps a run without renewing its lease. After a crash, another worker takes over its runs
     /// within this time plus one `poll`. On SQLite, most runs wait only for the `poll`. Defaults to 15 seconds.
+    ///
+    /// Make it longer than a restart or failover of the database. Otherwise all workers lose their runs, and the
+    /// attempts in flight get an unknown outcome.
     pub lease: Duration,
     /// How often the worker renews its leases. Must be at most half of `lease`. Defaults to 2 seconds.
     pub renew: Duration,
@@ -19,9 +24,8 @@ pub struct Settings {
     pub poll: Duration,
     /// The most runs that the worker executes at once. Defaults to 128.
     ///
-    /// If `concurrency` is at least 8, one slot in eight is a reserve for the sagas and tenants that hold few slots, and
-    /// for runs that are started on this engine. A backlog or a hanging service therefore cannot block all others. A
-    /// worker with one saga keeps no reserve until it has seen a run with a tenant, or has started a run itself.
+    /// If `concurrency` is at least 8, one slot in eight is [reserved](#reserved-slots), so that a backlog or a hanging
+    /// service cannot block all other runs.
     pub concurrency: usize,
     /// The most runs of one tenant that all workers of the store execute at once. By default there is no limit.
     pub tenants: TenantLimits,
@@ -34,6 +38,8 @@ pub struct Settings {
     pub notify_within: Duration,
     /// The size in bytes of the cache of suspended runs, which resume without rereading their journals. Defaults to
     /// 64 MiB.
+    ///
+    /// It counts only the values in those journals. The actual memory use is two to three times as high.
     pub keep_in_memory: usize,
 }
 

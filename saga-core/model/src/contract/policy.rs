@@ -6,7 +6,8 @@ use core::time::Duration;
 
 /// Overrides for one step, set with `EngineBuilder::step_policy`. Anything that is not set stays as declared.
 ///
-/// Facts about the remote service, such as reversibility, idempotency and `settle`, cannot be overridden.
+/// Facts about the remote service cannot be overridden: reversibility, idempotency, `settle`, `ttl` and
+/// `expires_after`.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 #[must_use]
@@ -28,7 +29,13 @@ pub struct StepPolicy {
 impl StepPolicy {
     /// Sets the timeout of one attempt of the step, its undo or its check.
     ///
-    /// A shorter timeout ends attempts sooner. The engine still allows for a request that takes the declared time.
+    /// Suppose that a step declares 30 seconds, and you set 5. An attempt then ends after 5 seconds, but the service
+    /// may still be working on the request. The engine therefore waits as long as under the declared timeout before it
+    /// concludes that there is no effect.
+    ///
+    /// Workers store their timeouts, whether declared or configured. A worker that is already running reads them when
+    /// it claims a run with an unanswered attempt. If a deploy lowers a timeout, the workers that start within the next
+    /// day still allow for the longer one.
     pub fn timeout(self, timeout: Duration) -> Self {
         StepPolicy { timeout: Some(timeout), ..self }
     }
@@ -46,6 +53,7 @@ impl StepPolicy {
     /// Sets the number of attempts, including the first.
     ///
     /// The delays are those of [`StepPolicy::retry`], or else the declared ones, or else those of [`Retry::DEFAULT`].
+    /// They never come from `Defaults::V1`, so `max_attempts(5)` alone gives up within 3 seconds.
     pub fn max_attempts(self, max_attempts: u32) -> Self {
         StepPolicy { max_attempts: Some(max_attempts), ..self }
     }
@@ -61,6 +69,8 @@ impl StepPolicy {
     }
 
     /// Puts the step under this limit, instead of the declared one.
+    ///
+    /// The step keeps its `limit_key` only if this limit has the name of the declared one.
     pub fn limit(self, limit: Limit) -> Self {
         StepPolicy { limit: Some(limit), ..self }
     }

@@ -28,12 +28,11 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     ///   up no retry, unless the attempt had half of the budget and saved no new checkpoint: it has then timed out.
     /// - An invocation waits out a sleep or a backoff of up to a second. It also waits a second for the queue of a limit
     ///   or a breaker to move. The report tells you when to call again for the rest.
-    /// - Invocations can overlap, and can share a store with permanent workers. If one is killed, a later one takes over
-    ///   its runs as from any lost worker.
+    /// - Invocations can overlap, and can share a store with permanent workers. If one is killed, the first one after its
+    ///   lease has expired takes over its runs.
     /// - For 25 hours after an invocation, no run is quarantined because its sagas have no worker.
     ///
-    /// If the process is frozen between invocations, open the store for each. A store that was kept would take the pause
-    /// for a jump of the clock, and delay the takeover of runs.
+    #[doc = include_str!("../../docs/run_due.md")]
     ///
     /// # Errors
     /// Fails like [`EngineBuilder::start`], and if the store does not answer within the budget. Fails with

@@ -12,6 +12,8 @@ use std::any::type_name;
 /// later value replaces an earlier one. [`EngineBuilder::start`] fails if an override is invalid or matches nothing.
 ///
 /// Overrides apply to open runs too, and need no new saga version. Give all engines of a store the same ones.
+///
+#[doc = include_str!("../../docs/overrides.md")]
 impl<P> EngineBuilder<P> {
     /// Overrides a step in every saga that calls it: `.step_policy::<authorize>(|policy| policy.timeout(timeout))`.
     pub fn step_policy<S: Step>(mut self, policy: impl FnOnce(StepPolicy) -> StepPolicy) -> Self {
@@ -27,7 +29,10 @@ impl<P> EngineBuilder<P> {
         self
     }
 
-    /// Replaces the limit that has the same name, both its rate and its concurrency.
+    /// Replaces the limit that has the same name, both its rate and its concurrency. For a name that you read from a
+    /// file, write `Limit::named(name.leak())`.
+    ///
+    /// If an operator has changed the limit's size, that setting takes precedence over this one.
     pub fn limit(mut self, limit: Limit) -> Self {
         self.overrides.limits.push(limit);
         self
