@@ -142,9 +142,24 @@ pub enum WebhookError {
 ///
 /// If the endpoint responds with `Retry-After`, no request is sent until then, or for 24 hours if that is sooner.
 /// After `410 Gone`, this webhook and its clones stop sending. The engine keeps the pending notices in both cases.
+/// After a `410`, they wait until a worker starts with a working URL.
 ///
-/// PagerDuty and Jira alerts are closed when their review ends. Requests use the proxy from the environment, unless
-/// they go to localhost.
+/// Requests honour `ALL_PROXY`, `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`, and bypass the proxy for loopback hosts.
+///
+/// Workers close a PagerDuty or Jira alert when its review or incident ends, even after a crash or a purge. If you
+/// replace an integration key, close the alerts of the old one by hand.
+///
+/// Opsgenie accepts [`Format::Jira`] at `https://api.opsgenie.com/v2/alerts`, until it shuts down in April 2027.
+///
+/// # Priorities
+///
+/// A review with the reason `answer_wanted` only asks a person for input, so it has a lower priority:
+///
+/// | format | `answer_wanted` | anything else |
+/// | --- | --- | --- |
+/// | `pagerduty` | `info` | `error` |
+/// | `jira` | `P5` | `P3` |
+/// | `ntfy` | 3 | 4 |
 #[derive(Clone)]
 pub struct Webhook {
     url: Arc<str>,

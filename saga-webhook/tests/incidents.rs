@@ -35,9 +35,7 @@ async fn requests(format: Format, secret: &str) -> [(String, Value); 2] {
     let (sender, mut notices) = unbounded_channel();
     let engine = Engine::builder(Arc::new(MemoryStore::with_clock(VirtualClock::start())), ()).saga::<order>();
     let pager = Pager(sender);
-    // ANCHOR: by_cause
     let engine = engine.notify_by_cause(pager, Some("https://shop.example/admin"));
-    // ANCHOR_END: by_cause
     let engine = engine.start().await.unwrap();
     let runs = [engine.start(order()).await.unwrap(), engine.start(order()).await.unwrap()];
     let mut next = async || {

@@ -49,13 +49,11 @@ fn header_value(headers: &[String], name: &str) -> String {
     headers.iter().find(named).unwrap().split_once(':').unwrap().1.trim().to_owned()
 }
 
-// ANCHOR: formats
 /// For example, set PAGER_FORMAT=slack and put the URL of an incoming webhook in PAGER_URL.
 fn pager(setting: impl Fn(&str) -> String) -> Result<Webhook, WebhookError> {
     let format: Format = setting("PAGER_FORMAT").parse()?;
     Webhook::with_format(format, &setting("PAGER_URL"), &setting("PAGER_SECRET"))
 }
-// ANCHOR_END: formats
 
 #[test]
 fn a_program_can_read_the_format_from_its_settings() {
@@ -78,9 +76,7 @@ async fn retries_have_the_same_id_and_a_valid_signature() {
     let mut settings = Settings::default();
     settings.notify_within = Duration::from_millis(200);
     let engine = Engine::builder(Arc::new(MemoryStore::new()), ()).saga::<order>().settings(settings);
-    // ANCHOR: webhook
     let engine = engine.notify(Webhook::new(&url, SECRET).unwrap()).start().await.unwrap();
-    // ANCHOR_END: webhook
     let run = engine.start(order()).await.unwrap().id();
     let requests = tokio::time::timeout(Duration::from_secs(30), received).await.unwrap().unwrap();
     let id = header_value(&requests[0].0, "webhook-id");

@@ -1,6 +1,6 @@
 //! Tests the alert rules and the dashboard of `examples/shop` with `promtool`, on the metrics of a real engine.
 
-use book_snippets::{Act, Gateway, GatewayError};
+use book_snippets::{Act, ApiError, Mock};
 use metrics_exporter_prometheus::PrometheusBuilder;
 use saga_programs::{Program, skip_without};
 use serde_json::{Value, json};
@@ -28,11 +28,11 @@ fn run_promtool_tests(file: &Path) {
 const PAYMENTS: typed_sagas::Breaker = typed_sagas::Breaker::named("payments");
 
 #[step(compensable(undo = refund), idempotent(key), breaker = PAYMENTS, amount(value = cents, currency = "EUR"))]
-async fn charge(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, GatewayError> {
+async fn charge(cx: &StepCx<Mock>, cents: u64) -> Result<u64, ApiError> {
     cx.env().post("charge", cx.key(), &cents.to_string()).await
 }
 
-async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charge: StepOutput<'_, u64>) -> Result<(), GatewayError> {
+async fn refund(cx: &UndoCx<Mock>, _cents: u64, _charge: StepOutput<'_, u64>) -> Result<(), ApiError> {
     cx.env().revert("refund", cx.effect_key()).await
 }
 
@@ -78,12 +78,12 @@ async fn scrape_an_incident() -> BTreeMap<String, Vec<String>> {
     let exporter = recorder.handle();
     let _installed = metrics::set_default_local_recorder(&recorder);
     let _relay = Relay::start(BlockedOutbox, Discard, RelaySettings::default());
-    let (store, gateway) = (Arc::new(MemoryStore::new()), Gateway::default());
-    let _engine = Engine::builder(store.clone(), gateway.clone()).saga::<order>().start().await.unwrap();
+    let (store, mock) = (Arc::new(MemoryStore::new()), Mock::default());
+    let _engine = Engine::builder(store.clone(), mock.clone()).saga::<order>().start().await.unwrap();
     let client = Client::new(store);
     let mut series = BTreeMap::new();
     for minute in 0..MINUTES {
-        gateway.script("refund", &[Act::Refuse]);
+        mock.script("refund", &[Act::Refuse]);
         client.start(order()).await.unwrap();
         tokio::time::sleep(seconds(60)).await;
         for sample in exporter.render().lines().filter(|line| line.starts_with("saga_")) {

@@ -20,7 +20,7 @@ fn collect_metrics(folder: &Path, found: &mut BTreeSet<String>) {
 
 #[test]
 fn every_metric_is_in_the_book() {
-    let book = fs::read_to_string("../src/metrics.md").unwrap();
+    let book = fs::read_to_string("../src/reference/metrics.md").unwrap();
     let table = book.lines().filter(|line| line.starts_with("| `saga_"));
     let named: BTreeSet<String> =
         table.flat_map(|line| line.split('`')).filter(|part| part.starts_with("saga_")).map(str::to_owned).collect();

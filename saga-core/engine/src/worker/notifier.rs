@@ -19,16 +19,22 @@ pub type NotifyError = Box<dyn std::error::Error + Send + Sync>;
 ///
 /// Under `Defaults::V1`, the engine calls it once for each [cause](IncidentCause), with the notice of one run:
 ///
-/// - For reviews, that is the newest one. If it is settled while others with its cause stay open, the notice of another
-///   follows. So does one after an hour, if more have opened.
+/// - For reviews, that is the newest one. If you decide it while others with its cause stay open, the notice of
+///   another follows. If more reviews have opened, another notice also follows after an hour.
 /// - For calls that keep failing, or wait at a breaker or a limit, the notice has the reason [`Reason::KeepsFailing`].
 /// - A recovery and a change of server concern no single run. Only an [`IncidentNotifier`] hears of them.
 ///
 /// Under `Defaults::V0`, the engine calls it for each new review, and again when the review is escalated to another
 /// owner.
 ///
-/// Delivery is at least once: the engine retries after a crash, or if the call takes longer than
-/// [`Settings::notify_within`](crate::Settings). It skips a review that is settled before the call.
+/// An escalation notifies the new owner. Each reminder of a review that asks for an answer raises a new alert.
+///
+/// Delivery is at least once, by any worker that has a notifier. The engine retries after an error or a crash, or if the
+/// call takes longer than [`Settings::notify_within`](crate::Settings). A failing notifier holds up neither runs nor the
+/// notices to other owners. The engine skips a review that is decided before the call.
+///
+/// To close your alerts when their cause ends, implement [`Notifier::resolves`] and [`Notifier::resolve`]. A notifier
+/// that wraps a `Webhook` must forward both.
 ///
 /// ```
 /// use saga_core::{Notice, Notifier, NotifyError};
@@ -89,8 +95,15 @@ impl IncidentNotifier for NoIncidents {
 /// A notice about all runs that have the same problem. Like a [`Notice`], it contains no payload and
 /// no error message.
 ///
-/// An incident gets one notice when it begins, and one when it ends. If more runs join it meanwhile, it gets a
-/// further notice after an hour, or as soon as the reported reviews are settled.
+/// | notice | when | type in the `standard` webhook format |
+/// | --- | --- | --- |
+/// | the start, with the number of runs so far | about 15 seconds after the cause appears, unless it is gone by then | `incident.opened` |
+/// | an update, only if more runs have joined | an hour after the previous notice, or as soon as the reported reviews are decided | `incident.updated` |
+/// | the end | when the cause has been gone for a minute | `incident.ended` |
+///
+/// A review that asks for an answer joins no incident. It keeps its own [`Notice`] and its reminders.
+///
+/// Each shard has its own incidents. With a custom store that has no registers, each worker has its own.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Incident {
