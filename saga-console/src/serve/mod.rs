@@ -43,7 +43,7 @@ use tokio::net::TcpListener;
 
 /// The web console as a standalone server. Users log in with a token, with OpenID Connect, or through a proxy.
 ///
-/// Every login is audited. Refused logins are only logged, with `tracing`.
+#[doc = include_str!("../docs/console_server.md")]
 #[doc(alias = "Served")]
 pub struct ConsoleServer {
     client: OperatorClient,

@@ -18,6 +18,8 @@ const MAX_BYTES: u64 = 16 << 20;
 /// the broken edit was meant to remove. Each change of the file is logged once, a broken one as an error.
 ///
 /// Clones are cheap, and share their state.
+///
+#[doc = include_str!("../docs/people_file.md")]
 #[derive(Clone)]
 pub struct PeopleFile(Source);
 

@@ -28,6 +28,23 @@ const AUDIT_PERIOD: Duration = Duration::from_secs(12 * 3_600);
 /// )?;
 /// # Ok::<(), saga_console::LoginConfigError>(())
 /// ```
+///
+/// | field | meaning | default |
+/// | --- | --- | --- |
+/// | `proxies` | the addresses or networks that may name users. They also count as `--proxy`, but not the reverse | required |
+/// | `mapping` | the mapping of headers to an identity: see "Single sign-on" in the book | required |
+/// | `separator` | the character between the values of a list. A group name must not contain it | `,` |
+/// | `logout_url` | the page that "Log out" opens | none |
+///
+/// The console refuses a request if:
+///
+/// - the ID header comes from a TCP peer that is not in `proxies`, or has a comma;
+/// - a mapped header occurs twice, is not UTF-8, or has control characters;
+/// - the ID or the name has more than 255 bytes.
+///
+/// Empty values do not count, so a user with a limit on tenants never sees runs without a tenant.
+///
+/// The headers take precedence over a session. A request without the ID header can use the other logins.
 #[derive(Debug)]
 pub struct ProxyLogin {
     pub(super) proxies: Vec<Proxy>,
@@ -50,7 +67,7 @@ struct Config {
 }
 
 impl ProxyLogin {
-    /// Parses a JSON configuration. "Single sign-on" in the book lists its fields.
+    /// Parses a JSON configuration. [`ProxyLogin`] lists its fields.
     ///
     /// # Errors
     /// Returns an error that says what was expected, if the configuration is invalid.

@@ -59,7 +59,14 @@ impl Identity {
     }
 
     /// Replaces the role with `client`, which is for services. A client reads what a viewer reads, starts and cancels
-    /// runs, and sends signals and requests. It cannot decide or answer a review.
+    /// runs, and sends signals and requests. It may do nothing else: in particular, it cannot decide a review, or send
+    /// a signal that asks a person. Its access limits the runs that it acts on.
+    ///
+    /// A client cannot cancel a run while that run or one of its children is paused, because a cancel would end the
+    /// operator's pause. Every store that is built on a `Backend` checks this in the transaction of the cancel. A pause
+    /// does not hold back a cancel that came before it.
+    ///
+    /// If a run is in review because of a conflict over a `once` key, any cancel closes that review, even a client's.
     ///
     /// The principal becomes a program with [`Role::Viewer`].
     #[must_use]
@@ -199,7 +206,8 @@ pub enum Right {
     Abandon,
     /// Pause and resume sagas; change limits; open and close breakers; pause, resume, backfill and delete schedules.
     Pause,
-    /// Export, import, archive and purge runs; back up, restore and migrate a store.
+    /// Export, import, archive and purge runs; back up, restore and migrate a store; manage recoveries; change the key
+    /// policy.
     Purge,
     /// Adopt runs that started in another system.
     Adopt,

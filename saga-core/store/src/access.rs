@@ -10,6 +10,8 @@ use std::fmt;
 /// let support = Access::all().with_tenants(["acme"]);
 /// assert!(support.allows_tenant("acme") && !support.allows_tenant("globex"));
 /// ```
+///
+#[doc = include_str!("docs/access.md")]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Access {
     tenants: Option<BTreeSet<String>>,

@@ -32,7 +32,11 @@ pub enum ActorKind {
     System,
 }
 
-/// A record of one action, whether it was accepted or refused.
+/// A record of one action, whether it was accepted or refused. It commits together with the action.
+///
+/// The values of answers and signals are not recorded. A record says that an action was *accepted*, not that a worker
+/// has carried it out. If a worker later rejects a value that the operator entered, the run's page shows that, but the
+/// record does not change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditRecord {
     /// The person or program that acted.

@@ -406,8 +406,9 @@ fn the_book_lists_the_rights_of_each_role() {
         format!("| {} |{cells}\n", right.description())
     });
     let names = Role::ALL.map(|role| format!(" {role} |")).concat();
-    let page = format!("# Roles\n\n| may |{names}\n| --- | --- | --- | --- | --- |\n{}", rows.concat());
-    assert_eq!(include_str!("../../../book/src/roles.md").split("\n## ").next().unwrap(), page);
+    let table = format!("\n| may |{names}\n| --- | --- | --- | --- | --- |\n{}\n", rows.concat());
+    let page = include_str!("../../../book/src/deploy/logins-and-access.md");
+    assert!(page.contains(&table), "the page should have this table:{table}");
 }
 
 #[tokio::test]

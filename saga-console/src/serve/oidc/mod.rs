@@ -63,6 +63,8 @@ type Client =
 /// let oidc = saga_console::Oidc::read(config, secret)?;
 /// # Ok::<(), saga_console::LoginConfigError>(())
 /// ```
+///
+#[doc = include_str!("../../docs/oidc.md")]
 pub struct Oidc {
     issuer: IssuerUrl,
     client_id: ClientId,
@@ -146,7 +148,7 @@ fn check_trusted_claims(mapping: &Mapping, trusted: &[String]) -> Result<(), Log
 }
 
 impl Oidc {
-    /// Parses a JSON configuration, without contacting the provider. "Single sign-on" in the book lists its fields.
+    /// Parses a JSON configuration, without contacting the provider. [`Oidc`] lists its fields.
     ///
     /// # Errors
     /// Returns an error that says what was expected, if the configuration is invalid.
