@@ -18,6 +18,8 @@
 //! # Ok(())
 //! # }
 //! ```
+//!
+#![doc = include_str!("docs/rules.md")]
 
 mod batches;
 mod booking;

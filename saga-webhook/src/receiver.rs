@@ -20,6 +20,28 @@ type Parse = dyn Fn(&[u8]) -> Result<Option<Report>, Cause> + Send + Sync;
 /// It verifies the signature, parses the body with your function, and calls [`Operator::report`]. Cloning is cheap.
 ///
 /// Deliveries need no deduplication: a report that is already in the journal changes nothing.
+///
+/// With axum, mount `Receiver::route`. With another framework, enable the feature `webhook`, and call
+/// [`Receiver::receive`] with the headers and the raw body. TLS, timeouts and rate limiting are left to your server or
+/// proxy. With shards, create the client from `stores.view()`.
+///
+/// If a request has several events, or you must look something up to build the report, call [`Signatures::check`] and
+/// [`Operator::report`] yourself.
+///
+/// # Responses
+///
+/// Providers retry until they get a 2xx status.
+///
+/// | status | cause |
+/// | --- | --- |
+/// | 200 | the report is durable, the event was ignored, or its idempotency key is unknown |
+/// | 400 | the signature is missing, wrong or too old. Check the secret and the clock |
+/// | 413 | the body is [too large](Receiver::largest_body) |
+/// | 500 | your parser failed, or the report was rejected, for example because the client lacks the codec. See the log |
+/// | 503 | the store is unavailable, or the run cannot be read |
+///
+/// If an effect is reported as applied, and its run exists but has not made that call, the response is 200 and a review
+/// opens with the code `unknown_call`.
 #[derive(Clone)]
 pub struct Receiver {
     operator: Operator,

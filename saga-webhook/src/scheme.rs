@@ -54,7 +54,8 @@ impl SignedHeaders {
 /// A provider's signature scheme and secrets.
 ///
 /// Pass several secrets during a rotation: a request is accepted if any of its signatures matches any secret.
-/// Signatures are compared in constant time.
+/// Signatures are compared in constant time. Whitespace around a secret is ignored. Signatures of a version other than
+/// `v1`, such as `v1a`, are skipped.
 #[derive(Clone)]
 pub struct Signatures {
     scheme: Scheme,
@@ -85,8 +86,8 @@ impl Signatures {
     }
 
     /// Uses the symmetric scheme of [Standard Webhooks](https://www.standardwebhooks.com): the headers `webhook-id`,
-    /// `webhook-timestamp` and `webhook-signature`, or their `svix-` equivalents. Each secret is Base64; the prefix
-    /// `whsec_` and the padding are optional.
+    /// `webhook-timestamp` and `webhook-signature`, or their `svix-` equivalents. Each secret is 16 to 64 bytes in
+    /// Base64; the prefix `whsec_` and the padding are optional.
     ///
     /// # Errors
     /// Returns an error if there is no secret, or one is malformed.
@@ -99,6 +100,8 @@ impl Signatures {
     ///
     /// Adyen signs only `pspReference`, `originalReference`, `merchantAccountCode`, `merchantReference`, `amount`,
     /// `eventCode` and `success`, so do not rely on other fields. It signs no time, so the tolerance has no effect.
+    ///
+    #[doc = include_str!("docs/adyen.md")]
     ///
     /// # Errors
     /// Returns an error if there is no secret, or one is malformed.

@@ -23,7 +23,9 @@ use std::time::Duration;
 
 /// A remote service's statement about one effect. See [`Operator::report`].
 ///
-/// The key may be in any [form](saga_model::key::KeyForm), and is case-insensitive.
+/// The idempotency key may be in any [form](saga_model::key::KeyForm), and is case-insensitive.
+///
+#[doc = include_str!("../docs/report.md")]
 #[derive(Debug, Clone, PartialEq)]
 #[must_use = "pass it to `Operator::report`"]
 pub struct Report {
@@ -65,7 +67,7 @@ impl Report {
 
     /// Sets the time of the event at the remote service. The report then covers only the attempts that started before
     /// that time. The time also shows whether an undone effect was merely reported late, or happened after its undo.
-    /// Without a time, a report of failure does not settle a step that was attempted more than once.
+    /// Without a time, a report of failure does not resolve a step that was attempted more than once.
     pub fn at(self, instant: impl Into<Timestamp>) -> Report {
         let instant = instant.into();
         Report { at: Some(instant..=instant), ..self }
