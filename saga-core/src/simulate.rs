@@ -22,5 +22,7 @@
 //!
 //! [`Explore::everything`] also simulates operators, reports from remote services and competing runs, and
 //! [`Explore::deploy_from`] simulates a rolling deploy. They act through the same functions as in production.
+//!
+#![doc = include_str!("docs/simulate.md")]
 
 pub use saga_simulate::{Choice, Counterexample, End, Event, Explore, Fault, Network, Summary, World, explore};

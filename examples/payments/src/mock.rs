@@ -65,7 +65,6 @@ impl Provider {
     }
 }
 
-// ANCHOR: router
 /// Returns the provider's API.
 pub fn router(provider: Arc<Provider>) -> Router {
     Router::new()
@@ -94,7 +93,6 @@ async fn authorize(State(provider): Shared, headers: HeaderMap, Json(new): Json<
     ledger.payments.push(payment.clone());
     Ok(Json(payment))
 }
-// ANCHOR_END: router
 
 async fn find(State(provider): Shared, Path(key): Path<String>) -> Reply<Payment> {
     let ledger = provider.ledger();

@@ -96,6 +96,12 @@ impl<S: SagaType> Explore<S> {
 
 impl<S: SagaType, P> Explore<S, P> {
     /// Replaces a step's code with a model that returns this output and behaves as the step declares.
+    ///
+    /// The model takes effect once for each idempotency key, or every time if the step is `not_idempotent`. Its check
+    /// and its undo are always correct. [`Summary::modelled`] lists such steps.
+    ///
+    /// With [`Explore::environment`], a transactional step needs a model, because it takes effect only with its commit.
+    /// The environment then needs no store: see `testing::without_store!`.
     pub fn output<T: Step>(mut self, output: impl Fn() -> T::Output + Send + Sync + 'static) -> Self {
         let invalid = |source| DecodeError::Input { name: "the declared output", source };
         self.setup.declared.push((const { &T::CONTRACT }, Arc::new(move || Payload::of(&output()).map_err(invalid))));
@@ -111,6 +117,15 @@ impl<S: SagaType, P> Explore<S, P> {
     ///
     /// `service` is called once per schedule, and must return a mock with fresh state. To examine that state in
     /// [`Explore::check`], keep it in [`World::state`]. The mock receives the whole path, including that of `base_url`.
+    /// It replaces the remote's client, so it gets no headers from your tower middleware or from reqwest's
+    /// `default_headers`.
+    ///
+    /// Make the mock behave as the real service does: deduplicate by idempotency key only if the service does, and give
+    /// each new record a new `id`. A mock that rejects every request makes the test pass without testing much, so
+    /// assert that [`Summary::ends`] has a completed run. In other tests, pass the router to `RemoteBuilder::service`.
+    ///
+    /// [Events](Explore::everything) do not reach a mock. If the simulated operator marks an effect as undone, the mock
+    /// still has it. The events that adopt the run are skipped.
     #[cfg(feature = "http")]
     pub fn mock<M: saga_http::HttpService>(
         mut self,
@@ -210,6 +225,8 @@ impl<S: SagaType, P> Explore<S, P> {
     ///
     /// Either release may start the run, an old worker may make any claim, and the deploy may be rolled back. Each such
     /// claim counts as an [event](Explore::events). Implies [`Explore::everything`].
+    ///
+    #[doc = include_str!("docs/deploy_from.md")]
     pub fn deploy_from<Old: RunsOn<P>>(mut self, start: impl Fn() -> Start<Old> + Send + Sync + 'static) -> Self
     where
         P: Send + Sync + 'static,

@@ -24,10 +24,9 @@ pub(crate) type Form = Arc<dyn Fn(&str) -> String + Send + Sync>;
 
 /// The effects that exist in the simulated services, by idempotency key or by record ID.
 ///
-/// Unless a step declares `idempotent(key)`, its fake may pass the ID of a record wherever a method takes a key. The
-/// write counts as the effect of the call that makes it.
-///
 /// Clones share the same state. Put one in your steps' environment.
+///
+#[doc = include_str!("docs/world.md")]
 #[derive(Debug, Clone, Default)]
 pub struct World(Arc<Shared>);
 

@@ -20,6 +20,10 @@ impl<S: SagaType> Explore<S> {
     /// single requests. Other I/O gets only the faults of a whole attempt. Serve a mock with [`Network::spawn`], so
     /// that it ends with the schedule.
     ///
+    /// Open the pool and the store once, before the simulation, on a database that no other test uses. Each schedule
+    /// has new run IDs and idempotency keys, so the table `saga_barriers` of steps on your own connection needs no
+    /// reset.
+    ///
     /// `check` is called at the end of each schedule, and panics if the books are wrong. Only it can see the effects.
     /// They may be incomplete if [`End::needs_person`].
     ///
@@ -31,8 +35,7 @@ impl<S: SagaType> Explore<S> {
     /// be repeated, or if `check` would accept that run's end at every earlier moment too. That schedule sends the
     /// first [signal](Explore::signal) that fits each wait.
     ///
-    /// [Events](Explore::everything), [restores](Explore::restores) and `mock` are not available, because they change
-    /// effects without running your code.
+    #[doc = include_str!("../docs/real_environment.md")]
     pub fn real_environment<P: Send + Sync + 'static, M: Send + Sync + 'static>(
         self,
         create: impl AsyncFn(Network) -> (P, M) + Send + Sync + 'static,
