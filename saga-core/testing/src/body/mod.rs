@@ -44,10 +44,14 @@ const MAX_LISTED_CALLS: usize = 30;
 /// Prepares a test of a saga's body: `body(order(7)).stub(charge, |cents| Ok(cents)).run()`.
 ///
 /// The test needs no environment, store or async runtime. The engine's own decision function drives the body, so
-/// retries, timeouts, the deadline and the order of undos are as in production. Limits and `exclusive` do not apply.
+/// retries, timeouts, the deadline and the order of undos are as in production. Limits, `exclusive` and the limit on
+/// the size of payloads do not apply, and `once` applies only through [`BodyTest::duplicate`]. Detached runs and the
+/// `after_undo` saga appear in [`BodyRun::calls`] and [`BodyRun::inputs`], but do not run.
 ///
 /// Time is virtual. A wait for which the test has no signal times out at once. `new_uuid` returns the same distinct
-/// values in every execution. The undo of a stub always succeeds.
+/// values in every execution. The undo of a stub always succeeds, and retries take their longest delays.
+///
+#[doc = include_str!("../docs/body.md")]
 pub fn body<'a, S: SagaType>(start: Start<S>) -> BodyTest<'a, S> {
     BodyTest {
         inputs: test_hooks::start_inputs(start),
@@ -270,8 +274,8 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
     /// Runs the body until the run ends or opens a review.
     ///
     /// # Panics
-    /// Panics if a step or child has no stub, a stub or message is unused, or the body panics or never ends. The
-    /// message lists the calls so far.
+    /// Panics if a step or child has no stub, a stub or message is unused, a stub is for another function of the same
+    /// name, or the body panics or never ends. The message lists the calls so far.
     #[track_caller]
     pub fn run(self) -> BodyRun<S> {
         let BodyTest { inputs, stubs, real_steps, messages, start, version, turns, retries, .. } = self;

@@ -37,6 +37,8 @@ type CountEffects<'a, E> = Rc<dyn Fn(StepCx<E>) -> LocalFuture<'a, Result<i64, S
 ///
 /// **The effects are real, so `env` must point to a test instance.** The test undoes its effects afterwards. Those of
 /// an irreversible step stay, and the report lists them.
+///
+#[doc = include_str!("../docs/contract.md")]
 pub fn contract<'a, P, S>(env: P, call: impl for<'s> FnMut(&'s mut Saga) -> Call<'s, S> + 'a) -> ContractTest<'a, S>
 where
     P: Send + Sync + 'static,
@@ -101,6 +103,12 @@ impl<'a, S: Step> ContractTest<'a, S> {
     /// the effects that belong to `cx.key()` or `cx.run()`.
     ///
     /// If an undo adds a record, as a refund does, subtract those records. The count then reveals a double refund.
+    ///
+    /// A count that does not rise when the step is sent is ignored. Without a count, two different outputs count as a
+    /// second effect only if the step is `idempotent(key)`.
+    ///
+    /// The count may lag. The test then also sends a retry and an undo right after the step, as the engine would. This
+    /// reveals code that relies on a lagging lookup.
     pub fn effects<N: TryInto<i64>>(
         self,
         count: impl AsyncFn(&StepCx<S::Env>) -> Result<N, Box<dyn Error>> + 'a,

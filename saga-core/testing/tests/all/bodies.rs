@@ -21,7 +21,6 @@ async fn release(_: &UndoCx, _: &str, _: u32, _: StepOutput<'_, u64>) -> Result<
 #[derive(Debug, Serialize, Deserialize, Signal)]
 struct Shipped;
 
-// ANCHOR: saga
 #[saga(version = 1, owner = "shop")]
 async fn order(cx: &mut Saga, title: String, copies: u32) -> Result<u64, PlainFailure> {
     let reservation = reserve(cx, &title, copies).await?;
@@ -42,7 +41,6 @@ fn an_order_that_is_not_shipped_is_undone() {
     assert_eq!(run.undone(), ["charge", "reserve"]);
     assert_eq!(run.calls()[..4], [r#"reserve("Dune", 2)"#, "charge(1800)", "timeout Shipped", "undo charge(1800)"]);
 }
-// ANCHOR_END: saga
 
 fn reserved<'a>() -> saga_core::testing::BodyTest<'a, order> {
     body(order("a \"quoted\" title".to_owned(), 1)).returns::<reserve>(Ok(7))

@@ -27,12 +27,10 @@ pub fn rows(report: &ContractReport, verdict: Verdict) -> Vec<Experiment> {
 #[tokio::test(start_paused = true)]
 async fn a_correct_service_passes_and_is_left_clean() {
     let sandbox = Gateway::default();
-    // ANCHOR: contract
     contract(sandbox.clone(), |cx| charge(cx, 500))
         .effects(async |cx| Ok(cx.env().charges_minus_refunds().await?))
         .prove()
         .await;
-    // ANCHOR_END: contract
     assert_eq!(sandbox.charges_minus_refunds().await, Ok(0));
     for report in [counted(&[]).await, counted(&[Flaw::LookupFindsRefunded]).await] {
         assert_eq!((rows(&report, Holds).len(), report.left_behind.len()), (8, 0), "{report}");
@@ -106,12 +104,10 @@ async fn settle_covers_a_lagging_check() {
 #[tokio::test(start_paused = true)]
 async fn earlier_steps_run_for_each_experiment_and_are_undone() {
     let sandbox = Gateway::default();
-    // ANCHOR: with
     let test = contract_with(sandbox.clone(), async |test| {
         let authorization = test.call(|cx| authorize(cx, 500)).run().await?;
         Ok(test.call(|cx| add_fee(cx, &authorization)))
     });
-    // ANCHOR_END: with
     test.effects(count).prove().await;
     assert_eq!(sandbox.charges_minus_refunds().await, Ok(0));
 }

@@ -9,7 +9,6 @@ use saga_core::{CheckResult, Environment, KeyForm, PlainFailure, StepCx, StepOut
 
 #[tokio::test]
 async fn a_step_its_check_and_its_undo_share_a_key() {
-    // ANCHOR: step
     let test = TestCx::new(Gateway::default());
     assert_eq!(test.call(|cx| charge(cx, 50_000)).run().await.unwrap_err(), GatewayError::Declined);
 
@@ -18,7 +17,6 @@ async fn a_step_its_check_and_its_undo_share_a_key() {
     assert_eq!(call.check().await, Ok(CheckResult::Applied(*payment)));
     assert_eq!(call.undo(StepOutput::Unknown).await, Ok(())); // as after a lost reply
     assert_eq!(find_charge(&call.step_cx(), 500).await, Ok(CheckResult::NotApplied)); // a direct call
-    // ANCHOR_END: step
     assert_eq!(test.env().state().charges[0].key, call.key());
     assert_eq!(call.step_cx().key_in(KeyForm::Short), call.undo_cx().effect_key_in(KeyForm::Short));
     assert_ne!(call.step_cx().key_in(KeyForm::Short), call.undo_cx().undo_key_in(KeyForm::Short));
@@ -36,10 +34,8 @@ async fn an_undo_returns_its_own_error() {
 #[tokio::test]
 async fn evidence_is_made_up_or_comes_from_a_real_step() {
     let test = TestCx::new(Gateway::default());
-    // ANCHOR: evidence
     let authorization = test.done::<authorize>(41).await;
     assert_eq!(test.call(|cx| capture(cx, authorization)).run().await.unwrap_err(), GatewayError::NotFound);
-    // ANCHOR_END: evidence
     let authorization = test.call(|cx| authorize(cx, 5)).run().await.unwrap();
     test.call(|cx| add_fee(cx, &authorization)).run().await.unwrap();
     test.call(|cx| capture(cx, authorization)).run().await.unwrap();

@@ -31,7 +31,7 @@ async fn new_customer(stripe: &Remote) -> String {
     TestCx::new(stripe.clone()).call(create_customer).run().await.unwrap().into_inner()
 }
 
-/// Compares the table with the file that the book includes. Run IDs are random, so they are masked.
+/// Compares the table with the file that `README.md` shows. Run IDs are random, so they are masked.
 fn assert_golden(name: &str, report: &ContractReport) {
     let mask = |word: &str| match word.split_once(':') {
         Some((run, rest)) if run.len() == 36 => format!("<run>:{rest}"),
