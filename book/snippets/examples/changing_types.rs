@@ -1,6 +1,6 @@
 //! Removing a field, rolling back a release that has added one, and accepting the fields of another program.
 
-use book_snippets::{Gateway, GatewayError, export_open_runs, settings, wait_for_state};
+use book_snippets::{ApiError, PaymentId, Shop, export_open_runs, settings, wait_for_state};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -14,8 +14,8 @@ use typed_sagas::{
 };
 
 #[step(irreversible, idempotent(key))]
-pub async fn charge(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, GatewayError> {
-    cx.env().post("charge", cx.key(), &cents.to_string()).await
+pub async fn charge(cx: &StepCx<Shop>, cents: u64) -> Result<PaymentId, ApiError> {
+    cx.env().payments.charge(cx.key(), "order-1", cents).await
 }
 
 #[derive(Serialize, Deserialize, Signal)]
@@ -25,7 +25,7 @@ pub struct Packed;
 macro_rules! release {
     ($total:expr) => {
         #[saga(version = 1, owner = "shop")]
-        pub async fn purchase(cx: &mut Saga, order: Order) -> Result<u64, StepError<GatewayError>> {
+        pub async fn purchase(cx: &mut Saga, order: Order) -> Result<u64, StepError<ApiError>> {
             signal::<Packed>(cx).forever().await;
             let cents = total(&order);
             charge(cx, cents).await?;
@@ -101,8 +101,8 @@ pub mod extensible {
     release!(|order| order.cents);
 }
 
-fn builder(store: &Arc<MemoryStore>) -> EngineBuilder<Gateway> {
-    Engine::builder(store.clone(), Gateway::default()).settings(settings())
+fn builder(store: &Arc<MemoryStore>) -> EngineBuilder<Shop> {
+    Engine::builder(store.clone(), Shop::default()).settings(settings())
 }
 
 /// Leaves an open run of 100 cents with a discount of 30.

@@ -1,42 +1,41 @@
 //! A new version that continues open runs, and a replay of their exported journals.
 
-use book_snippets::{Gateway, GatewayError, export_open_runs, settings, wait_for_state};
+use book_snippets::{ApiError, ReservationId, Shop, TrackingNumber, export_open_runs, settings, wait_for_state};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, RunOutcome, Saga, Signal, StepCx, StepError, StepOutput, UndoCx, decide::State, replay, saga, signal,
-    since, step, store::MemoryStore, time::seconds,
+    Engine, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx, decide::State, replay, saga, signal, since, step,
+    store::MemoryStore, time::seconds,
 };
 
 #[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("reserve", cx.key()).await
+pub async fn reserve(cx: &StepCx<Shop>) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), "piano").await
 }
 
-pub async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("release", cx.effect_key()).await
+pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
 }
 
 #[step(read_only, idempotent)]
-pub async fn screen(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().query("screen").await
+pub async fn screen(cx: &StepCx<Shop>) -> Result<u64, ApiError> {
+    cx.env().mock.query("screen").await
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn ship(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("ship", cx.key()).await
+pub async fn ship(cx: &StepCx<Shop>) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.ship(cx.key(), "order-1").await
 }
 
 #[derive(Serialize, Deserialize, Signal)]
 pub struct Packed;
 
-// ANCHOR: versions
 pub mod v1 {
     use super::*;
 
     #[saga(version = 1, owner = "shop")]
-    pub async fn order(cx: &mut Saga, cents: u64) -> Result<u64, StepError<GatewayError>> {
+    pub async fn order(cx: &mut Saga, cents: u64) -> Result<u64, StepError<ApiError>> {
         reserve(cx).await?;
         signal::<Packed>(cx).forever().await;
         ship(cx).await?;
@@ -44,8 +43,9 @@ pub mod v1 {
     }
 }
 
+// ANCHOR: versions
 #[saga(version = 2, owner = "shop", continues = v1::order)]
-pub async fn order(cx: &mut Saga, cents: u64) -> Result<u64, StepError<GatewayError>> {
+pub async fn order(cx: &mut Saga, cents: u64) -> Result<u64, StepError<ApiError>> {
     if since(cx, 2).await {
         screen(cx).await?; // skipped by runs that started under version 1
     }
@@ -61,7 +61,7 @@ pub mod by_value {
     use super::*;
 
     #[saga(version = 2, owner = "shop", continues = v1::order)]
-    pub async fn order(cx: &mut Saga, cents: u64) -> Result<u64, StepError<GatewayError>> {
+    pub async fn order(cx: &mut Saga, cents: u64) -> Result<u64, StepError<ApiError>> {
         if cents > 100_000 {
             screen(cx).await?;
         }
@@ -74,8 +74,8 @@ pub mod by_value {
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let (store, gateway) = (Arc::new(MemoryStore::new()), Gateway::default());
-    let builder = || Engine::builder(store.clone(), gateway.clone()).settings(settings());
+    let (store, shop) = (Arc::new(MemoryStore::new()), Shop::default());
+    let builder = || Engine::builder(store.clone(), shop.clone()).settings(settings());
     let engine = builder().saga::<v1::order>().start().await?;
     let old = engine.start(v1::order(250_000)).await?;
     wait_for_state(&old, State::Waiting).await?;
@@ -84,19 +84,19 @@ async fn main() -> Result<(), Box<dyn Error>> {
 
     // ANCHOR: replay
     let replayed = replay::<order>(&journals).run()?;
-    assert_eq!(replayed, 1);
     // ANCHOR_END: replay
+    assert_eq!(replayed, 1);
     let mismatch = replay::<by_value::order>(&journals).run().err().ok_or("the replay should fail")?.to_string();
     assert!([old.key(), "screen", "reserve"].iter().all(|name| mismatch.contains(name)), "{mismatch}");
 
     let engine = builder().saga::<order>().start().await?; // without `v1::order`
     old.send(Packed).await?;
     assert_eq!(old.outcome().await?, RunOutcome::Completed(250_000));
-    assert_eq!(gateway.sent(), ["reserve", "ship"]);
+    assert_eq!(shop.mock.sent(), ["reserve", "ship"]);
     let new = engine.start(order(900)).await?;
     new.send(Packed).await?;
     assert_eq!(new.outcome().await?, RunOutcome::Completed(900));
-    assert_eq!(gateway.sent()[2..], ["screen", "reserve", "ship"]);
+    assert_eq!(shop.mock.sent()[2..], ["screen", "reserve", "ship"]);
     Ok(())
 }
 

@@ -17,6 +17,13 @@ use std::marker::PhantomData;
 /// Prepares a replay of runs against the saga `S`: `replay::<order>(include_str!("open.jsonl")).run().unwrap()`.
 ///
 /// `journals` is the output of `saga run journal --open`. Runs of other sagas are skipped.
+///
+/// The replay sends no step, and needs no store. It finds calls that differ from a run's journal, and stored values
+/// that the body cannot read in full, such as a field that you have removed. It covers only the progress that was
+/// exported, and cannot read blobs.
+///
+/// It also fails if the body has changed under the same version. If a lock file test accepts that change, add
+/// [`Replay::other_revisions`].
 pub fn replay<S: SagaType>(journals: &str) -> Replay<'_, S> {
     Replay { journals, encoding: Encoding::default(), allows_revisions: false, saga: PhantomData }
 }

@@ -21,6 +21,8 @@ const VARIABLE: &str = "SAGA_LOCK";
 ///
 /// `P` is an environment that provides what their steps need. Cargo runs a test in its package's folder, so a relative
 /// path starts there.
+///
+#[doc = include_str!("../docs/lock_file.md")]
 pub fn lock_file<P>(path: impl Into<PathBuf>) -> LockFile<P> {
     LockFile { path: path.into(), registrations: Vec::new(), exports: Vec::new() }
 }

@@ -1,5 +1,5 @@
-//! Two releases of one program share a PostgreSQL store under load, through an upgrade and a rollback. Each row of
-//! "Changing types" has its own saga.
+//! Two releases of one program share a PostgreSQL store under load, through an upgrade and a rollback. Each row of the
+//! table of type changes in "Changing a saga" in the book has its own saga.
 
 mod checkout;
 mod new;

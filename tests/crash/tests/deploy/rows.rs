@@ -25,7 +25,7 @@ enum Readers {
     Neither,
 }
 
-/// One row of the book's table in "Changing types".
+/// One row of the table of type changes in "Changing a saga" in the book.
 pub struct Row {
     pub saga: &'static str,
     pub changed: Value,
