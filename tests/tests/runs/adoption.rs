@@ -18,7 +18,6 @@ async fn engine_and_admin() -> (FakeRemote, Arc<MemoryStore>, Engine<FakeRemote>
 #[tokio::test]
 async fn an_applied_step_is_not_repeated() {
     let (remote, store, engine, ada) = engine_and_admin().await;
-    // ANCHOR: applied
     let adoption = || {
         engine.adopt(approval("a".to_owned())).key("old-17").applied::<reserve>(&7, "hold-17", "row 17 of the table")
     };
@@ -27,7 +26,6 @@ async fn an_applied_step_is_not_repeated() {
     assert!(planned.why.unwrap().contains("Decision"));
     assert!(store.list(RunFilter::default(), Page::first(9)).await.unwrap().is_empty() && remote.sent().is_empty());
     let run = adoption().by(&ada, "the old workflow is switched off").await.unwrap().unwrap();
-    // ANCHOR_END: applied
     let twice = adoption().by(&ada, "the old workflow is switched off").await.unwrap().unwrap_err();
     assert!(matches!(&twice, Answer::Refused { why } if why.contains(&run.to_string())), "{twice}");
     let handle = engine.run::<approval>(run).await.unwrap();
@@ -46,7 +44,6 @@ async fn an_unanswered_step_is_checked_before_it_is_retried() {
         if was_published {
             remote.act("publish", "old-pub-17", 1).await.unwrap();
         }
-        // ANCHOR: sent
         let run = engine
             .adopt(approval("a".to_owned()))
             .applied::<reserve>(&7, "hold-17", "row 17 of the table")
@@ -56,7 +53,6 @@ async fn an_unanswered_step_is_checked_before_it_is_retried() {
             .await
             .unwrap()
             .unwrap();
-        // ANCHOR_END: sent
         let handle = engine.run::<approval>(run).await.unwrap();
         assert_eq!(handle.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!(remote.sent(), ["publish"], "published once, by either the old workflow or the new one");

@@ -32,6 +32,11 @@ use tokio::time::Instant;
 const REPLAY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A builder that imports a run from another system. See [`Engine::adopt`].
+///
+/// Describe the steps in call order. The engine rejects steps that the saga would not call in that order. A step that
+/// you omit counts as never sent, so the run sends it under a new idempotency key. Waits and the deadline start over.
+///
+/// Children and detached runs cannot be adopted, so you can describe only the steps before the first of them.
 #[must_use = "an adoption does nothing until you call `by` or `dry_run`"]
 pub struct Adoption<'a, P, S> {
     engine: &'a Engine<P>,
@@ -133,7 +138,8 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
         self
     }
 
-    /// Sets the run's idempotency key, which prevents adopting it twice. See [`StartRun::key`](crate::StartRun::key).
+    /// Sets the run key, so that a repeated adoption is rejected with the ID of the existing run. See
+    /// [`StartRun::key`](crate::StartRun::key).
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.untyped.options.key = Some(key.into());
         self
@@ -148,8 +154,8 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
     /// Records that the next call, of the step `T`, succeeded with `output`.
     ///
     /// `key` is the key by which the remote service knows the effect. The undo gets it from
-    /// [`StepCx::effect_key`](crate::authoring::StepCx::effect_key). `evidence` explains how you know, and is stored in
-    /// the audit record.
+    /// [`StepCx::effect_key`](crate::authoring::StepCx::effect_key). Every form of the effect's key is then this
+    /// text. `evidence` explains how you know, and is stored in the audit record.
     pub fn applied<T: Step>(mut self, output: &T::Output, key: impl Into<String>, evidence: impl Into<String>) -> Self {
         self.check_step::<T>();
         let output = Payload::of(output).map(Some);
