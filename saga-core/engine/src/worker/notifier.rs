@@ -29,9 +29,9 @@ pub type NotifyError = Box<dyn std::error::Error + Send + Sync>;
 ///
 /// An escalation notifies the new owner. Each reminder of a review that asks for an answer raises a new alert.
 ///
-/// Delivery is at least once, by any worker that has a notifier. The engine retries after an error or a crash, or if the
-/// call takes longer than [`Settings::notify_within`](crate::Settings). A failing notifier holds up neither runs nor the
-/// notices to other owners. The engine skips a review that is decided before the call.
+/// Delivery is at least once, by any worker that has a notifier. The engine retries after an error or a crash, or if
+/// the call takes longer than [`Settings::notify_within`](crate::Settings). A failing notifier holds up neither runs
+/// nor the notices to other owners. The engine skips a review that is decided before the call.
 ///
 /// To close your alerts when their cause ends, implement [`Notifier::resolves`] and [`Notifier::resolve`]. A notifier
 /// that wraps a `Webhook` must forward both.
