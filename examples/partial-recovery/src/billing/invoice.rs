@@ -31,7 +31,6 @@ pub enum Verdict {
     Waive,
 }
 
-// ANCHOR: charge
 /// Charges the customer. The provider does not deduplicate requests, so an unknown outcome is never retried. For a
 /// charge above 1,000 euros, a second operator must approve the first operator's decision.
 #[step(
@@ -49,7 +48,6 @@ pub async fn charge(cx: &StepCx<Provider>, invoice: &Invoice, cents: u64) -> Res
     // The provider stores the key with the charge, and includes it in its webhooks and statements.
     cx.env().charge(cx.key(), &invoice.number, cents)
 }
-// ANCHOR_END: charge
 
 /// Refunds whatever was charged under the key, which may be nothing.
 ///
