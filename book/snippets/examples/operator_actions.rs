@@ -1,34 +1,64 @@
 //! An operator tool plans an action, applies it, and matches on its refusals.
 
-use book_snippets::{Gateway, Submission, approval, operator, settings, wait_for_state};
+use book_snippets::{ApiError, ReservationId, Shop, operator, settings, wait_for_state};
+use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
-use typed_sagas::{Engine, MemoryStore, RunOutcome, RunState, operator::Role};
+use typed_sagas::operator::{ActionOutcome, Operator, OperatorAction, Refusal, Role};
+use typed_sagas::{
+    Engine, MemoryStore, RunId, RunOutcome, RunState, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step,
+};
+
+#[step(compensable(undo = release), idempotent(key))]
+pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), item).await
+}
+
+pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
+}
+
+#[derive(Serialize, Deserialize, Signal)]
+pub struct Paid;
+
+#[saga(version = 1, owner = "shop")]
+pub async fn order(cx: &mut Saga, item: String) -> Result<(), StepError<ApiError>> {
+    reserve(cx, &item).await?;
+    signal::<Paid>(cx).forever().await;
+    Ok(())
+}
+
+async fn cancel(
+    operator: &Operator,
+    run: RunId,
+    reason: &str,
+) -> Result<Result<ActionOutcome, Refusal>, Box<dyn Error>> {
+    // ANCHOR: plan
+    let plan = operator.plan(OperatorAction::Cancel { run }).await?;
+    if let Some(refusal) = plan.refusal {
+        return Ok(Err(refusal)); // for example, the role is too low
+    }
+    // Show the plan, and ask for a reason.
+    let outcome = operator.apply(&plan, reason).await?;
+    // ANCHOR_END: plan
+    Ok(outcome)
+}
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let (store, gateway) = (Arc::new(MemoryStore::new()), Gateway::default());
-    let engine = Engine::builder(store.clone(), gateway.clone()).saga::<approval>().settings(settings());
-    let engine = engine.start().await?;
+    let (store, shop) = (Arc::new(MemoryStore::new()), Shop::default());
+    let engine = Engine::builder(store.clone(), shop.clone()).saga::<order>().settings(settings()).start().await?;
     let (anna, viewer) = (operator(&store, "anna", Role::Operator), operator(&store, "vera", Role::Viewer));
-    let run = engine.start(approval(Submission { title: "On tides".to_owned() })).await?;
+    let run = engine.start(order("lamp".to_owned())).await?;
     wait_for_state(&run, RunState::Waiting).await?;
 
-    // ANCHOR: plan
-    use typed_sagas::operator::{ActionOutcome, OperatorAction, Refusal};
-
-    let cancel = OperatorAction::Cancel { run: run.id() };
-    let forbidden = viewer.plan(cancel.clone()).await?;
+    let forbidden = viewer.plan(OperatorAction::Cancel { run: run.id() }).await?;
     assert!(matches!(forbidden.refusal, Some(Refusal::Forbidden { .. })));
-
-    let plan = anna.plan(cancel).await?; // show the plan, and ask for a reason
-    assert_eq!(plan.refusal, None);
-    assert_eq!(anna.apply(&plan, "").await?, Err(Refusal::ReasonRequired));
-    assert!(matches!(anna.apply(&plan, "submitted twice").await?, Ok(ActionOutcome::Done { .. })));
-    // ANCHOR_END: plan
+    assert_eq!(cancel(&anna, run.id(), "").await?, Err(Refusal::ReasonRequired));
+    assert!(matches!(cancel(&anna, run.id(), "ordered twice").await?, Ok(ActionOutcome::Done { .. })));
 
     assert!(matches!(run.outcome().await?, RunOutcome::Cancelled(_)));
-    assert_eq!(gateway.sent(), ["reserve", "release"]);
+    assert_eq!(shop.mock.sent(), ["reserve", "release"]);
     Ok(())
 }
 

@@ -1,23 +1,23 @@
 //! A failed undo opens a review, the owner is notified, and an operator retries it.
 
-use book_snippets::{Act, Gateway, GatewayError, settings};
+use book_snippets::{Act, ApiError, ReservationId, Shop, settings};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, Notice, Notifier, NotifyError, OutcomeOrReview, RunOutcome, Saga, StepCx, StepError, StepOutput, UndoCx,
+    Engine, Notice, Notifier, NotifyError, OutcomeOrReview, RunOutcome, Saga, StepCx, StepError, UndoCx,
     journal::{Action, Decision, Reason},
     saga, step,
     store::{MemoryStore, Page},
 };
 
 #[step(compensable(undo = release, retry(max_attempts = 2, initial_interval = "1ms")), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("reserve", cx.key()).await
+pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), item).await
 }
 
-pub async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("release", cx.effect_key()).await
+pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
 }
 
 #[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize)]
@@ -25,12 +25,12 @@ pub enum Refusal {
     #[error("the order was withdrawn")]
     Withdrawn,
     #[error(transparent)]
-    Gateway(#[from] StepError<GatewayError>),
+    Service(#[from] StepError<ApiError>),
 }
 
-#[saga(version = 1, owner = "editors")]
+#[saga(version = 1, owner = "warehouse")]
 pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
-    reserve(cx).await?;
+    reserve(cx, "lamp").await?;
     Err(Refusal::Withdrawn)
 }
 
@@ -48,36 +48,32 @@ impl Notifier for Pager {
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let gateway = Gateway::default();
-    gateway.script("release", &[Act::Busy, Act::Busy]);
+    let shop = Shop::default();
+    shop.mock.script("release", &[Act::Busy, Act::Busy]);
     let store = Arc::new(MemoryStore::new());
     let (sender, mut pages) = tokio::sync::mpsc::unbounded_channel();
-    let engine = Engine::builder(store, gateway.clone()).saga::<order>().settings(settings());
+    let engine = Engine::builder(store, shop.clone()).saga::<order>().settings(settings());
     // ANCHOR: notify
     let engine = engine.notify(Pager(sender)).start().await?;
     // ANCHOR_END: notify
     let run = engine.start(order()).await?;
 
-    // ANCHOR: inspect
     let OutcomeOrReview::Review(status) = run.outcome_or_review().await? else {
         return Err("expected a review".into());
     };
-    assert_eq!(status.why.as_deref(), Some("editors must decide: undo_failed: the gateway is busy"));
+    assert_eq!(status.why.as_deref(), Some("warehouse must decide: undo_failed: the service is busy"));
     let review = engine.reviews(Page::first(10)).await?.pop().ok_or("no review is open")?;
     assert_eq!((review.reason, review.step.as_deref()), (Reason::UndoFailed, Some("reserve")));
     // The review has both causes: the last error of the undo, and the reason for the unwind.
-    assert_eq!(review.last.message, "the gateway is busy");
+    assert_eq!(review.last.message, "the service is busy");
     assert_eq!(review.first.ok_or("the unwind has no cause")?.message, "the order was withdrawn");
     assert_eq!(review.actions, [Action::Retry, Action::MarkUndone, Action::Escalate, Action::Abandon]);
-    // ANCHOR_END: inspect
 
-    assert_eq!(pages.recv().await.as_deref(), Some("editors, order: undo_failed"));
+    assert_eq!(pages.recv().await.as_deref(), Some("warehouse, order: undo_failed"));
 
-    // ANCHOR: decide
-    engine.decide(run.id(), review.review, Decision::Retry, "anna", "the gateway is up again").await?;
+    engine.decide(run.id(), review.review, Decision::Retry, "anna", "the service is up again").await?;
     assert_eq!(run.outcome().await?, RunOutcome::Refused(Refusal::Withdrawn));
-    assert!(gateway.effects().is_empty());
-    // ANCHOR_END: decide
+    assert!(shop.mock.effects().is_empty());
     Ok(())
 }
 

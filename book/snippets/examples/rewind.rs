@@ -1,11 +1,11 @@
 //! An operator pauses a run, rewinds it to a step, and resumes it.
 
-use book_snippets::{Gateway, GatewayError, operator, settings, wait_for_state};
+use book_snippets::{ApiError, PaymentId, ReservationId, Shop, TrackingNumber, operator, settings, wait_for_state};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, RunOutcome, Saga, Signal, StepCx, StepError, StepOutput, UndoCx,
+    Engine, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx,
     decide::{Plan, State},
     operator::Role,
     saga, signal, step,
@@ -14,31 +14,31 @@ use typed_sagas::{
 };
 
 #[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("reserve", cx.key()).await
+pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), item).await
 }
 
-pub async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("release", cx.effect_key()).await
+pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
 }
 
 #[step(read_only, idempotent)]
-pub async fn price(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().query("price").await
+pub async fn price(cx: &StepCx<Shop>, item: &str) -> Result<u64, ApiError> {
+    cx.env().warehouse.price(item).await
 }
 
-#[step(compensable(undo = refund), idempotent(key))]
-pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
-    cx.env().apply("charge", cx.key()).await
+#[step(compensable(undo = cancel_payment), idempotent(key))]
+pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
+    cx.env().payments.charge(cx.key(), order, cents).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("refund", cx.effect_key()).await
+pub async fn cancel_payment(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().payments.cancel_payment(cx.effect_key()).await
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn ship(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("ship", cx.key()).await
+pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.ship(cx.key(), order).await
 }
 
 #[derive(Serialize, Deserialize, Signal)]
@@ -46,47 +46,49 @@ pub struct Packed;
 
 // ANCHOR: saga
 #[saga(version = 1, owner = "shop")]
-pub async fn order(cx: &mut Saga) -> Result<(), StepError<GatewayError>> {
-    reserve(cx).await?;
-    let cents = price(cx).await?;
-    charge(cx, *cents).await?;
+pub async fn order(cx: &mut Saga, id: String, item: String) -> Result<(), StepError<ApiError>> {
+    reserve(cx, &item).await?;
+    let cents = price(cx, &item).await?;
+    charge(cx, &id, *cents).await?;
     signal::<Packed>(cx).forever().await;
-    ship(cx).await?;
+    ship(cx, &id).await?;
     Ok(())
 }
 // ANCHOR_END: saga
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let (store, gateway) = (Arc::new(MemoryStore::new()), Gateway::default());
-    let engine = Engine::builder(store.clone(), gateway.clone()).saga::<order>().settings(settings()).start().await?;
+    let (store, shop) = (Arc::new(MemoryStore::new()), Shop::default());
+    let engine = Engine::builder(store.clone(), shop.clone()).saga::<order>().settings(settings()).start().await?;
     let anna = operator(&store, "anna", Role::Operator);
-    let run = engine.start(order()).await?;
+    let run = engine.start(order("order-7".to_owned(), "lamp".to_owned())).await?;
     wait_for_state(&run, State::Waiting).await?;
     let id = run.id();
+    assert!(shop.mock.has(&format!("{id}:2:charge")));
 
-    // ANCHOR: rewind
     assert!(anna.pause_run(id, "the price list was wrong").await?.is_accepted());
-
-    let steps = anna.rewind_targets(id).await?;
-    let (call, _) = steps.into_iter().find(|(_, step)| step == "price").ok_or("the run has not read a price")?;
+    // ANCHOR: rewind
+    let targets = anna.rewind_targets(id).await?;
+    let (call, _) = targets.into_iter().find(|(_, step)| step == "price").ok_or("the run has not read a price")?;
     let preview = anna.preview_rewind(id, call).await?;
-    assert!(preview.plan.iter().any(|planned| planned.step == "charge" && planned.plan == Plan::Undo));
-
-    assert!(anna.rewind(&preview, "the price list is corrected").await?.is_accepted());
-    assert!(anna.resume_run(id, "").await?.is_accepted());
+    // Show `preview.plan`, which lists the effects that will be undone.
+    let answer = anna.rewind(&preview, "the price list is corrected").await?;
     // ANCHOR_END: rewind
-    while gateway.sent().len() < 6 {
+    assert!(preview.plan.iter().any(|planned| planned.step == "charge" && planned.plan == Plan::Undo));
+    assert!(answer.is_accepted());
+    assert!(anna.resume_run(id, "").await?.is_accepted());
+
+    while shop.mock.sent().len() < 6 {
         tokio::time::sleep(millis(5)).await;
     }
     run.send(Packed).await?;
     assert_eq!(run.outcome().await?, RunOutcome::Completed(()));
-    assert_eq!(gateway.sent(), ["reserve", "price", "charge", "refund", "price", "charge", "ship"]);
-    assert!(!gateway.has(&format!("{id}:2:charge")) && gateway.effects().contains(&"charge"));
+    assert_eq!(shop.mock.sent(), ["reserve", "price", "charge", "cancel_payment", "price", "charge", "ship"]);
+    assert!(!shop.mock.has(&format!("{id}:2:charge")) && shop.mock.effects().contains(&"charge"));
     Ok(())
 }
 
 #[test]
-fn a_rewind_refunds_and_charges_again() -> Result<(), Box<dyn Error>> {
+fn a_rewind_cancels_the_payment_and_charges_again() -> Result<(), Box<dyn Error>> {
     main()
 }
