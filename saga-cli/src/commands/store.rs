@@ -131,7 +131,7 @@ fn restore(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exi
     let store = &sqlite_path(arguments, "restores", postgres_tool, "mysql DATABASE < sagas.sql")?;
     let refused = maintenance_refusal(arguments, "replace a store");
     let intent = Intent::from(format!("replace {store} by the backup {}", file.display()));
-    let warning = "The journals lose everything that happened after the backup, so a recovery starts. A backup with a schema older than 9 is migrated for that. Read \"Backup and restore\" in the book before you start workers.";
+    let warning = "The journals lose everything that happened after the backup, so a recovery starts. A backup with a schema older than 9 is migrated for that. Read \"After a restore\" in the book before you start workers.";
     if screen.dry_run {
         return dry_run(screen, refused, &intent, (), warning);
     }

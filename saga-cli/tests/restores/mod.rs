@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-const PAGE: &str = include_str!("../../../book/src/backup-and-restore.md");
+const PAGE: &str = include_str!("../../../book/src/on-call/after-a-restore.md");
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 #[signal(ask = "support")]

@@ -29,6 +29,8 @@ const DEFAULT_REMEMBER_FOR: Duration = Duration::from_secs(400 * 86_400);
 ///
 /// An engine with `Defaults::V1` gives such a store a policy that derives run IDs, and remembers other keys for 400 days.
 /// It never changes a policy that an operator has set.
+///
+#[doc = include_str!("docs/key_policy.md")]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]

@@ -159,6 +159,8 @@ impl Operator {
     }
 
     /// Performs [`OperatorAction::StartRecovery`].
+    ///
+    #[doc = include_str!("../docs/recovery.md")]
     pub async fn start_recovery(&self, since: Timestamp, why: &str) -> Result<Answer, ClientError> {
         self.answer_to(A::StartRecovery { since }, why).await
     }
