@@ -6,6 +6,13 @@
 //! its refusal. This module needs only a store, not the code of your sagas, because workers register their definitions
 //! in the store.
 //!
+//! [`Operator::perform`] plans and applies in one call. If another process showed the plan, as with a web form, call
+//! [`Operator::perform_if`]. Its [`Conditions`] take the plan's token, and an [`IdempotencyKey`] that makes a retry
+//! safe.
+//!
+//! To read runs, use [`Operator::query_runs`] and [`Operator::run_details`]. Beside each review, show
+//! [`Operator::review_warning`], and what each decision would do according to [`Operator::preview_decisions`].
+//!
 //! ```
 //! use saga_core::operator::{OperatorClient, Role, Principal};
 //! use saga_core::store::audit::{Actor, ActorKind};

@@ -27,24 +27,60 @@ use uuid::Uuid;
 pub enum OperatorAction {
     /// Cancels a run: it stops and undoes its effects, including those that it makes after the cancel was planned.
     Cancel { run: RunId },
-    /// Pauses a run and its descendants. Attempts in flight finish, and no new attempt starts. Cancelling the run or
-    /// reaching the saga's deadline ends the pause. Detached runs continue.
+    /// Pauses a run and its descendants. Attempts in flight finish, and no new attempt starts. A worker that is
+    /// unwinding may still start undos until its next lease renewal. Detached runs continue, and a paused turn of an
+    /// endless saga does not start the next turn.
+    ///
+    /// Cancelling the run or reaching the saga's deadline ends the pause, even during an unwind, so that a forgotten
+    /// pause leaves no effect behind. If you pause an unwind after its deadline, it stays paused until you resume or
+    /// cancel the run. A cancel inside your own transaction does not end the pause of an unwind.
+    ///
+    /// The engine also pauses a run's whole family if a webhook reports one of its effects as missing. Decide the
+    /// review, and then resume any run of the family. If the effect belongs to an earlier turn that is still stored,
+    /// the current turn is paused.
+    ///
+    /// If the run with the missing effect was abandoned, its open children are paused, unless they are below a child
+    /// that has completed. A cancel of the family does not reach those children, so the review names them: five in its
+    /// message, and the rest in its notes.
     PauseRun { run: RunId },
     /// Resumes a run and its descendants. If a family was paused because a remote service reported an effect as
     /// missing, resuming any of its runs resumes the whole family.
     ResumeRun { run: RunId },
     /// Ends the backoffs of a run and of its descendants, so that their failed steps, checks and undos are due now.
-    /// Limits and the waits for unanswered requests still apply, and the attempts count against their retry policies.
+    /// That includes a delay that the service requested with `Retry-After`. The attempts count against their retry
+    /// policies, so wait until the service works.
+    ///
+    /// This is **Retry now** on the run's page, `POST /v1/runs/{run}/retry`, and `saga run retry`. If a review of the
+    /// run offers a retry, the command decides that review instead.
+    ///
+    /// The action ends only the backoffs that exist when it is requested. It is refused for a run that only waits at a
+    /// circuit breaker, because that run continues by itself. The attempt still waits for:
+    ///
+    /// - an open circuit breaker, its limit and its `exclusive` key, and the end of a pause;
+    /// - an unanswered request that may still take effect, and the lease of a dead worker;
+    /// - the next check, if the last one has answered "pending" or "not found yet".
     RetryNow { run: RunId },
-    /// Stops a run that is retrying a call or has one in doubt, so that an operator can act by hand. Once no attempt is
-    /// in flight, a worker opens a review about that call, as if its retries had run out.
+    /// Stops a run that is retrying a call or has one in doubt, so that an operator can act by hand. The run may be in
+    /// a backoff, at a circuit breaker, or waiting to check or undo the call. It sends nothing more.
+    ///
+    /// Once no attempt is in flight and no unanswered request can still take effect, a worker opens a review about that
+    /// call, as if its retries had run out. The review has the call's last failure, and the reason `undo_failed`,
+    /// `unknown_outcome` or `forward_exhausted`. Batches do not decide it, but a webhook that reports the call's
+    /// outcome closes it like any other.
     ///
     /// The run is stopped only when that review is open: the request is dismissed if the call has ended meanwhile, and
-    /// by workers of releases up to 0.1.3. The review is about the first of several such calls, and the others continue
-    /// after the decision. Children are not stopped, and a paused run stays paused. Batches do not decide the review.
+    /// by workers of releases up to 0.1.3. `saga run take-over` exits with 0, and `POST /v1/runs/{run}/take-over`
+    /// answers `carried_out`, only if the review has opened. If the call has timed out, the command usually returns
+    /// before that, with the status 4.
+    ///
+    /// If several branches are failing, all stop, but the review is about the first call, and the others continue after
+    /// the decision. To handle them too, pause the run before you decide, and then take it over again. A paused run
+    /// stays paused. Children are not stopped.
     TakeOver { run: RunId },
     /// Undoes the effects of the call `to` and all later calls, and repeats those calls under new keys. If two people
     /// are needed, the first request is a proposal, and the same request from an approver carries it out.
+    ///
+    #[doc = include_str!("../docs/rewind.md")]
     Rewind { run: RunId, to: CallNumber, seen: SeenRewind },
     /// Withdraws a proposed rewind. Only an approver may withdraw another person's proposal. `seen_proposal` is
     /// [`RewindProposal::at`](crate::RewindProposal::at).
@@ -65,13 +101,25 @@ pub enum OperatorAction {
     Restart { run: RunId, input: String, key: Option<String>, seen_restarts: Option<usize> },
     /// Starts a new run with the input of a refused or cancelled one, without showing that input. It is refused if the
     /// run was restarted before, or if any of its effects may exist. The default `key` is the old one plus `.restart`.
+    ///
+    #[doc = include_str!("../docs/restart.md")]
     RestartWithStoredInput { run: RunId, key: Option<String> },
     /// Decides a review, or proposes the decision if it needs two people. `seen` is
     /// [`ReviewView::length`](crate::ReviewView::length).
     Decide { run: RunId, review: u32, decision: Decision, seen: Option<u64> },
     /// Decides the review of a refused `retriable` step by skipping that step: it counts as not applied, and the body
     /// continues after it. [`Operator::offers_skip`](crate::Operator::offers_skip) tells whether that is possible. It
-    /// needs the same role and approval as `MarkNotApplied`. Workers of releases up to 0.1.3 dismiss it.
+    /// needs the same role and approval as `MarkNotApplied`. Workers of releases up to 0.1.3 dismiss it, and cannot
+    /// read a run that has a skipped step.
+    ///
+    /// The step frees its `once` claim, and the body continues as after `Ok`. A skipped pivot still keeps the run from
+    /// unwinding. The journal records who skipped the step, and why. A review offers a skip if all of these hold:
+    ///
+    /// - The step's last attempt was refused, and the step is neither in doubt nor partly done.
+    /// - The run is not recovering from a restore.
+    /// - Every call of the step, in the saga and its parts, drops the evidence at once, as `pay(cx, ..).await?;`,
+    ///   `.is_ok()` and `if let Err(..)` do, with or without `.or_duplicate()`.
+    /// - The step consumes no evidence, and no `requires(..)` or `keeps(.. if ..)` names it.
     Skip { run: RunId, review: u32, seen: Option<u64> },
     /// Answers a review that asks for a signal. `value` is JSON, as [`Form::fill`](crate::Form::fill) returns it.
     Answer { run: RunId, review: u32, value: String },
@@ -88,7 +136,8 @@ pub enum OperatorAction {
     /// states what the records show. Each discrepancy gets one review. No run is paused, because the records may simply
     /// be older than the effect.
     Dispute { effect: Box<Effect>, kind: Discrepancy, message: String },
-    /// Stops workers from claiming runs of this saga version. Claimed runs continue until they wait.
+    /// Stops workers from claiming runs of this saga version, but not their children that belong to other sagas.
+    /// Workers notice the pause at their next lease renewal. Claimed runs continue until they wait.
     PauseSaga { saga: String, version: u32 },
     /// Lets workers claim runs of this saga version again.
     ResumeSaga { saga: String, version: u32 },
@@ -100,7 +149,7 @@ pub enum OperatorAction {
     SetMaintenance { breaker: String, duration: Option<Duration> },
     /// Records that the store may have lost the commits after `since`. Runs that are older than this action then look
     /// up or review what they may have done. If in doubt, choose an earlier time. With shards, use the restored shard's
-    /// own store.
+    /// own store. [`Operator::start_recovery`](crate::Operator::start_recovery) has the rules that those runs follow.
     StartRecovery { since: Timestamp },
     /// Confirms that the lost signals of this saga are repeated unchanged, that none of its calls repeats a `once` key that
     /// another call used in the lost period, and that this period was not restored before. Its runs then open no further
@@ -134,8 +183,12 @@ pub enum OperatorAction {
     /// Removes up to 1000 [removable](saga_store::OperatorStore::removable) runs that ended more than `ended_for` ago,
     /// oldest first, with their journals and keys. Audit records remain. Applying a plan uses the
     /// [cutoff](crate::PlanDetails::cutoff) that planning computed, plus the latency of the write.
+    ///
+    #[doc = include_str!("../docs/purge.md")]
     Purge { ended_for: Duration },
     /// Removes the given runs, except those that are not removable. `file` is the archive that holds copies of them.
+    ///
+    #[doc = include_str!("../docs/archive.md")]
     Archive { runs: Vec<RunId>, file: String },
     /// Replaces the key policy, which all later starts, purges and archives follow. Keys that are already remembered
     /// keep their periods.

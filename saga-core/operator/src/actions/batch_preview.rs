@@ -149,6 +149,8 @@ struct Builder<'a> {
 impl Operator {
     /// Returns what a batch would do to the selected runs, and changes nothing. To carry it out, perform
     /// [`BatchPreview::action`], and call [`Operator::run_batch`], which checks each run again.
+    ///
+    #[doc = include_str!("../docs/batches.md")]
     pub async fn preview_batch(
         &self,
         selection: BatchSelection,

@@ -13,6 +13,8 @@ use uuid::Uuid;
 ///
 /// A plan grants nothing: [`Operator::apply`](crate::Operator::apply) repeats every check. A plan and its clones take
 /// effect at most once. The exception is a [purge](OperatorAction::Purge): each `apply` removes the next page of runs.
+///
+#[doc = include_str!("../docs/plans.md")]
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 #[must_use = "a plan changes nothing until it is applied"]
