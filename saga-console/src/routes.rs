@@ -21,6 +21,8 @@ use std::fmt;
 use std::sync::Arc;
 
 /// The web console for a store, as an [`axum`] router to mount in your own server.
+///
+#[doc = include_str!("docs/pages.md")]
 #[derive(Clone)]
 pub struct Console(ConsoleState);
 

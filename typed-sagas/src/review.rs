@@ -10,15 +10,17 @@
 //! async fn retry_failed_undos(client: &Client) -> Result<(), ClientError> {
 //!     for open in client.reviews(Page::first(50)).await? {
 //!         if open.reason == Reason::UndoFailed && open.actions.contains(&Action::Retry) {
-//!             client.decide(open.run, open.review, Decision::Retry, "anna", "the gateway is back").await?;
+//!             client.decide(open.run, open.review, Decision::Retry, "anna", "the provider is back").await?;
 //!         }
 //!     }
 //!     Ok(())
 //! }
 //! ```
 //!
-//! A [`Notifier`] notifies the owner when a review opens. The client checks no roles or approvals, so build tools for
-//! people on [`operator`](crate::operator) instead.
+//! A [`Notifier`] notifies the owner when a review opens. `Client::decide` and `Client::skip` check no roles or
+//! approvals, and write no audit record, so build tools for people on [`operator`](crate::operator) instead.
+//!
+#![doc = include_str!("docs/review.md")]
 
 #[doc(no_inline)]
 pub use crate::Page;

@@ -1,4 +1,4 @@
-//! Follows the commands of the book's page "A provider is down", on its five causes.
+//! Follows the commands of the book's page "A provider is down", on five causes. The steps have the shop's names.
 
 use super::assert_has;
 use crate::company::{ADMIN, Company};
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
-const PAGE: &str = include_str!("../../../book/src/a-provider-is-down.md");
+const PAGE: &str = include_str!("../../../book/src/on-call/a-provider-is-down.md");
 const SLOW: Retry = Retry::doubling(hours(1), hours(1)).max_attempts(5);
 const ONCE: Retry = SLOW.max_attempts(1);
 const SCREENING: Breaker = Breaker::named("screening");
@@ -56,7 +56,7 @@ impl Provider {
     }
 }
 
-#[step(compensable(undo = void, retry = ONCE), idempotent, retry = SLOW)]
+#[step(name = "payments.authorize", compensable(undo = void, retry = ONCE), idempotent, retry = SLOW)]
 async fn authorize(cx: &StepCx<Env>, down_at: &str) -> Result<(), Fault> {
     cx.env().send("authorize", down_at, Fault::Busy)
 }
@@ -70,12 +70,12 @@ async fn screen(_cx: &StepCx<Env>, is_fraud: bool) -> Result<(), Fault> {
     if is_fraud { Err(Fault::Fraud) } else { Ok(()) }
 }
 
-#[step(irreversible, idempotent, unknown = review)]
+#[step(name = "payments.capture", irreversible, idempotent, unknown = review)]
 async fn capture(cx: &StepCx<Env>, down_at: &str) -> Result<(), Fault> {
     cx.env().send("capture", down_at, Fault::Unanswered)
 }
 
-#[step(irreversible, idempotent, unknown = review)]
+#[step(name = "payments.refund", irreversible, idempotent, unknown = review)]
 async fn refund(cx: &StepCx<Env>) -> Result<(), Fault> {
     cx.env().send("refund", "refund", Fault::Unanswered)
 }
@@ -135,7 +135,8 @@ async fn the_commands_of_the_runbook_settle_each_cause() {
     assert_eq!(inline("store check").status, 4);
 
     provider.is_back.store(true, Ordering::SeqCst);
-    for line in PAGE.replace("--saga order", "--saga purchase").lines().filter_map(|line| line.strip_prefix("saga ")) {
+    let page = PAGE.replace("--saga order", "--saga purchase");
+    for line in page.lines().filter_map(|line| line.trim().strip_prefix("saga ")) {
         let (words, reason) = line.trim_end_matches('"').split_once(" \"").unwrap();
         for flag in ["--dry-run", "--yes"] {
             let run = || company.saga(ADMIN).args(words.split(' ')).args([reason, flag]).output().unwrap();

@@ -96,7 +96,7 @@ async fn a_review_asks_the_question_of_its_code_or_else_of_its_reason() {
     let (company, _worker, run) = bill_after_a_restore().await;
     assert_has(&company.page(ADMIN, "GET /reviews").await.text, &["It may repeat a once-only step"]);
     for text in shown(&company, run).await {
-        assert_has(&text, &["Does the service already have an effect for this run's ", "Restored runs"]);
+        assert_has(&text, &["Does the service already have an effect for this run's ", "After a restore"]);
     }
     assert_has(&company.command(ADMIN, "review list").text, &["CODE", "restored_once"]);
 }
@@ -114,7 +114,7 @@ async fn the_form_that_trusts_a_saga_shows_its_once_keys() {
 #[test]
 fn the_book_has_the_pages_that_reviews_name() {
     let contents = include_str!("../../../book/src/SUMMARY.md");
-    assert_has(contents, &["[Reviews]", "[Restored runs]", "[Quarantined runs]", "[Discrepancies]"]);
+    assert_has(contents, &["[Decide a review]", "[After a restore]"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -48,7 +48,7 @@ pub(crate) const STALLED_RUN: Runbook = Runbook {
         "If no worker has its saga version, start one. After a worker's crash, another takes over without you.",
         "If it waits for a `once` or an `exclusive` key, look at the run that holds the key.",
     ],
-    book_page: "Stalled runs",
+    book_page: "Find what is wrong",
 };
 
 pub(crate) const REVIEW: Runbook = Runbook {
@@ -61,7 +61,7 @@ pub(crate) const REVIEW: Runbook = Runbook {
         "Give your evidence as the reason. If you cannot tell, decide nothing: add a note, or escalate the review.",
         "Abandon a run only if no other decision fits. Its effects then remain, and you have to settle them by hand.",
     ],
-    book_page: "Reviews",
+    book_page: "Decide a review",
 };
 
 pub(crate) const BATCH: Runbook = Runbook {
@@ -74,7 +74,7 @@ pub(crate) const BATCH: Runbook = Runbook {
         "A mark states a fact about every run. Confirm it with the provider for all of them first.",
         "Start the batch, and read the outcomes on its page. You can stop and resume it: no run is handled twice.",
     ],
-    book_page: "Batches",
+    book_page: "Operator actions",
 };
 
 pub(crate) const QUARANTINE: Runbook = Runbook {
@@ -87,7 +87,7 @@ pub(crate) const QUARANTINE: Runbook = Runbook {
         "If the run keeps crashing its worker, fix the cause, and retry the run from its review.",
         "As a last resort, abandon the run. Its review lists the effects that you must then settle by hand.",
     ],
-    book_page: "Quarantined runs",
+    book_page: "Decide a review",
 };
 
 pub(crate) const SCHEDULE: Runbook = Runbook {
@@ -99,7 +99,7 @@ pub(crate) const SCHEDULE: Runbook = Runbook {
         "If an open run holds it up, decide that run's review, or resume the run.",
         "If its saga is paused, resume the saga. If no worker has the saga, start one.",
     ],
-    book_page: "Managing schedules",
+    book_page: "Schedules and endless sagas",
 };
 
 pub(crate) const MESSAGE: Runbook = Runbook {
@@ -111,7 +111,7 @@ pub(crate) const MESSAGE: Runbook = Runbook {
         "For a dead letter, fix the cause, and retry it. By default, later messages with its key wait until then.",
         "Skip it only if the receiver can handle those later messages without it.",
     ],
-    book_page: "The outbox",
+    book_page: "Transactions and the outbox",
 };
 
 pub(crate) const RESTORE: Runbook = Runbook {
@@ -127,7 +127,7 @@ pub(crate) const RESTORE: Runbook = Runbook {
         "Decide each review on its own page, with the services' records.",
         "Finish the recovery, and take a new backup. Reconcile when the statements arrive.",
     ],
-    book_page: "Backup and restore",
+    book_page: "After a restore",
 };
 
 const ALL: [&Runbook; 8] = [&OUTAGE, &STALLED_RUN, &REVIEW, &BATCH, &QUARANTINE, &SCHEDULE, &MESSAGE, &RESTORE];

@@ -9,6 +9,7 @@ use saga_core::{
 };
 use saga_model::exchange::Code;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::fs;
 
 #[derive(Debug, Clone, thiserror::Error, Serialize, Deserialize)]
@@ -148,28 +149,36 @@ fn a_refusal_with_a_reserved_code_opens_no_review_in_a_later_turn_or_a_child() {
     assert_eq!(ends_with("key_mismatch"), usual);
 }
 
+/// Returns the heading of the book's table that lists this code, and the code's row.
+fn row_in_the_book(code: Code) -> (&'static str, String) {
+    let (name, problem) = (code.name(), code.problem());
+    let Some(advice) = code.advice() else {
+        return ("Other codes", format!("| `{name}` | {problem} |\n"));
+    };
+    let heading = if name.starts_with("restored_") { "Codes after a restore" } else { "Error codes" };
+    (heading, format!("| `{name}` | {problem} | {} | {} |\n", advice.look_up, advice.decide))
+}
+
 /// `UPDATE_GOLDENS=1`, which `cargo xtask bless` sets, rewrites the rows.
 #[test]
 fn the_book_shows_the_table_of_codes() {
-    const HEADER: &str = "| code | the run or its step | look up | then |\n| --- | --- | --- | --- |\n";
-    for (page, is_about_restores) in [("reviews.md", false), ("restored-runs.md", true)] {
-        let mut rows = String::new();
-        for code in Code::ALL {
-            if let Some(advice) = code.advice()
-                && code.name().starts_with("restored_") == is_about_restores
-            {
-                rows +=
-                    &format!("| `{}` | {} | {} | {} |\n", code.name(), code.problem(), advice.look_up, advice.decide);
-            }
-        }
-        let path = format!("{}/../book/src/{page}", env!("CARGO_MANIFEST_DIR"));
-        let text = fs::read_to_string(&path).unwrap();
-        let (before, rest) = text.split_once(HEADER).unwrap();
-        let (shown, after) = rest.split_at(rest.find("\n\n").unwrap() + 1);
+    const END_OF_HEADER: &str = "| --- |\n";
+    let mut tables = BTreeMap::<&str, String>::new();
+    for code in Code::ALL {
+        let (heading, row) = row_in_the_book(*code);
+        tables.entry(heading).or_default().push_str(&row);
+    }
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../book/src/reference/reviews-and-error-codes.md");
+    for (heading, rows) in tables {
+        let mut page = fs::read_to_string(path).unwrap();
+        let section = page.find(&format!("\n## {heading}\n")).unwrap();
+        let start = section + page[section..].find(END_OF_HEADER).unwrap() + END_OF_HEADER.len();
+        let end = start + page[start..].find("\n\n").unwrap() + 1;
         if std::env::var_os("UPDATE_GOLDENS").is_some() {
-            fs::write(&path, [before, HEADER, &rows, after].concat()).unwrap();
+            page.replace_range(start..end, &rows);
+            fs::write(path, page).unwrap();
         } else {
-            assert_eq!(shown, rows, "{page} differs from the table of codes: run `cargo xtask bless`");
+            assert_eq!(&page[start..end], rows, "\"{heading}\" differs from the codes: run `cargo xtask bless`");
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::ReviewView;
 use saga_model::exchange::{Advice, Code};
-use saga_model::journal::{QUARANTINE_REVIEW, Reason};
+use saga_model::journal::Reason;
 use saga_model::recovery::Concern;
 use serde::Serialize;
 
@@ -29,15 +29,7 @@ pub fn guidance(review: &ReviewView) -> Option<Guidance> {
         Some(advice) => advice,
         None => advice_for(review.reason)?,
     };
-    let runbook = if Concern::of(&review.last).is_some() {
-        "Restored runs"
-    } else if review.review == QUARANTINE_REVIEW {
-        "Quarantined runs"
-    } else if review.reason == Reason::Discrepancy {
-        "Discrepancies"
-    } else {
-        "Reviews"
-    };
+    let runbook = if Concern::of(&review.last).is_some() { "After a restore" } else { "Decide a review" };
     Some(Guidance { question, look_up, decide, runbook })
 }
 

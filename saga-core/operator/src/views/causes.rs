@@ -148,6 +148,8 @@ impl Operator {
     /// Groups the runs that are retrying or in review by their cause, largest first. `saga` and `tenant` narrow them.
     ///
     /// This reads the journal of each such run, unless the client has read it since the run last changed.
+    ///
+    #[doc = include_str!("../docs/causes.md")]
     pub async fn causes(&self, saga: Option<String>, tenant: Option<String>) -> Result<Vec<FailureCause>, ClientError> {
         Ok(self.failing_runs(saga, tenant).await?.causes)
     }

@@ -36,6 +36,20 @@ pub struct DecisionPreview {
 impl Operator {
     /// Returns what each decision of a review would do to its run now. This loads the run's journal.
     ///
+    /// A preview says whether the step is sent, under which idempotency key, and which effects are undone. The
+    /// console's buttons, `saga review show`, `saga review resolve --dry-run` and the HTTP API's `description` all show
+    /// it.
+    ///
+    /// The decision is applied to a copy of the journal, so the preview accounts for the pivot, a cancel, the deadline
+    /// and a pause. For example, marking a refused refund as not applied reads "Not applied: send it again under a new
+    /// key" after the pivot, and "Not applied: fail the step" before it.
+    ///
+    /// Operator tools do not have the saga's code, which limits a preview in two ways:
+    ///
+    /// - If the step returns an error, the body decides how to go on. The preview lists what is undone if it gives up.
+    /// - A worker can open another review instead of sending a request, for example if a deploy has changed the step's
+    ///   types, its undo has expired, or the run is recovering from a restore.
+    ///
     /// # Errors
     /// Fails if the store is unavailable.
     pub async fn preview_decisions(&self, view: &ReviewView) -> Result<DecisionPreviews, ClientError> {
