@@ -1,10 +1,10 @@
 //! Three charges with amounts: one succeeds and two are in doubt. Compensating the largest needs a second operator.
 
-use book_snippets::{Act, Gateway, GatewayError, operator, settings, wait_for_state};
+use book_snippets::{Act, ApiError, PaymentId, Shop, operator, settings, wait_for_state};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, Saga, StepCx, StepError, StepOutput, UndoCx,
+    Engine, Saga, StepCx, StepError, UndoCx,
     decide::State,
     journal::Decision,
     operator::{Answer, Role},
@@ -13,7 +13,6 @@ use typed_sagas::{
     time::days,
 };
 
-// ANCHOR: step
 #[step(
     compensable(undo = refund),
     idempotent(key),
@@ -22,17 +21,16 @@ use typed_sagas::{
     approval(above = 100_000),
     link = "https://bank.example/payments?key={key}"
 )]
-pub async fn charge(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, GatewayError> {
-    cx.env().post("charge", cx.key(), &format!("{cents} cents")).await
+pub async fn charge(cx: &StepCx<Shop>, cents: u64) -> Result<PaymentId, ApiError> {
+    cx.env().payments.charge(cx.key(), "order-1", cents).await
 }
-// ANCHOR_END: step
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("refund", cx.effect_key()).await
+pub async fn refund(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().payments.cancel_payment(cx.effect_key()).await
 }
 
 #[saga(version = 1, owner = "payments")]
-pub async fn order(cx: &mut Saga, cents: u64) -> Result<(), StepError<GatewayError>> {
+pub async fn order(cx: &mut Saga, cents: u64) -> Result<(), StepError<ApiError>> {
     charge(cx, cents).await?;
     sleep(cx, days(14)).await;
     Ok(())
@@ -40,20 +38,18 @@ pub async fn order(cx: &mut Saga, cents: u64) -> Result<(), StepError<GatewayErr
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let (store, gateway) = (Arc::new(MemoryStore::new()), Gateway::default());
-    let engine = Engine::builder(store.clone(), gateway.clone()).saga::<order>().settings(settings()).start().await?;
+    let (store, shop) = (Arc::new(MemoryStore::new()), Shop::default());
+    let engine = Engine::builder(store.clone(), shop.clone()).saga::<order>().settings(settings()).start().await?;
     let anna = operator(&store, "anna", Role::Operator);
     let paid = engine.start(order(1_250)).await?;
     wait_for_state(&paid, State::Waiting).await?;
-    gateway.script("charge", &[Act::LoseReply, Act::LoseReply]);
+    shop.mock.script("charge", &[Act::LoseReply, Act::LoseReply]);
     let (small, large) = (engine.start(order(100_000)).await?, engine.start(order(100_001)).await?);
     wait_for_state(&small, State::Review).await?;
     wait_for_state(&large, State::Review).await?;
 
-    // ANCHOR: totals
     let (saga, amounts) = anna.amounts(RunFilter::default()).await?.pop().ok_or("no saga has amounts")?;
     assert_eq!(format!("{saga}: {amounts}"), "order: 12.50 EUR held, 2000.01 EUR in doubt");
-    // ANCHOR_END: totals
 
     let answer = anna.decide(small.id(), 1, Decision::Compensate, "1000.00 EUR: refund it", None).await?;
     assert!(matches!(answer, Answer::Done { .. }));

@@ -1,99 +1,94 @@
 //! One step of each class, and the defaults of a contract.
 
-use book_snippets::{Gateway, GatewayError};
+use book_snippets::{ApiError, PaymentId, ReservationId, Shop, TrackingNumber, Warehouse};
 use std::error::Error;
-use typed_sagas::{
-    CheckResult, Environment, Step, StepCx, UndoCx,
-    contract::{DEFAULT_TIMEOUT, OnUnknown, Retry, Reversibility},
-    step,
-    time::{millis, minutes, seconds},
-};
+use typed_sagas::contract::{DEFAULT_TIMEOUT, OnUnknown, Reversibility};
+use typed_sagas::{KeyForm, Step};
 
 // ANCHOR: compensable
-/// Compensable: `release` succeeds even if nothing was reserved.
-#[step(compensable(undo = release, retry(max_attempts = 4)), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Gateway>, title: &str, copies: u32) -> Result<u64, GatewayError> {
-    cx.env().post("reserve", cx.key(), &format!("{copies} copies of {title}")).await
+use typed_sagas::prelude::*;
+
+#[step(compensable(undo = release), idempotent(key))]
+pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), item).await
 }
 
-pub async fn release(cx: &UndoCx<Gateway>) -> Result<(), GatewayError> {
-    cx.env().revert("release", cx.effect_key()).await
+pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
 }
 // ANCHOR_END: compensable
 
 // ANCHOR: needs_output
-/// `refund` needs the payment's ID. If the reply is lost, the engine must look up that ID before it can undo the step.
+use typed_sagas::CheckResult;
+
 #[step(compensable(undo = refund, needs = output), verifiable(check = find_payment), idempotent(key))]
-pub async fn charge(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, GatewayError> {
-    cx.env().post("charge", cx.key(), &format!("{cents} cents")).await
+pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
+    cx.env().payments.charge(cx.key(), order, cents).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, payment: &u64) -> Result<(), GatewayError> {
-    cx.env().post("refund", cx.undo_key(), &format!("payment {payment}")).await?;
-    Ok(())
+pub async fn refund(cx: &UndoCx<Shop>, payment: &PaymentId) -> Result<(), ApiError> {
+    cx.env().payments.refund(cx.undo_key(), payment).await
 }
 
-pub async fn find_payment(cx: &StepCx<Gateway>) -> Result<CheckResult<u64>, GatewayError> {
-    let payment = cx.env().find("find_payment", cx.effect_key()).await?;
+pub async fn find_payment(cx: &StepCx<Shop>) -> Result<CheckResult<PaymentId>, ApiError> {
+    let payment = cx.env().payments.find_payment(cx.effect_key()).await?;
     Ok(payment.map_or(CheckResult::NotApplied, CheckResult::Applied))
 }
 // ANCHOR_END: needs_output
 
-/// Never undone: an unused draft does no harm.
-#[step(verifiable(check = find_draft), idempotent)]
-pub async fn save_draft(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("save_draft", cx.key()).await
+// ANCHOR: short_keys
+const FORM: KeyForm = KeyForm::Short;
+
+#[step(compensable(undo = cancel_label, retry(max_attempts = 4)), idempotent(key))]
+pub async fn buy_label(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.buy_label(&cx.key_in(FORM), order).await
 }
 
-pub async fn find_draft(cx: &StepCx<Gateway>) -> Result<CheckResult<u64>, GatewayError> {
-    let draft = cx.env().query("find_draft").await?;
-    Ok(if cx.env().has(cx.effect_key()) { CheckResult::Applied(draft) } else { CheckResult::NotApplied })
+pub async fn cancel_label(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().carrier.cancel_label(&cx.effect_key_in(FORM)).await
+}
+// ANCHOR_END: short_keys
+
+/// Never undone: an unused draft does no harm.
+#[step(verifiable(check = find_record), idempotent)]
+pub async fn save_draft(cx: &StepCx<Shop>) -> Result<u64, ApiError> {
+    cx.env().mock.post("save_draft", cx.key(), "").await
+}
+
+pub async fn find_record(cx: &StepCx<Shop>) -> Result<CheckResult<u64>, ApiError> {
+    let record = cx.env().mock.find("find_record", cx.effect_key()).await?;
+    Ok(record.map_or(CheckResult::NotApplied, CheckResult::Applied))
 }
 
 /// An email can be neither undone nor looked up. It is not idempotent, so it is sent at most once.
 #[step(no_undo, not_idempotent)]
-pub async fn mail(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("mail", cx.key()).await
+pub async fn mail(cx: &StepCx<Shop>, to: &str) -> Result<(), ApiError> {
+    cx.env().mail.send(to, "Thank you for your order.").await
 }
 
-// ANCHOR: pivot
 /// A pivot that must not be sent twice: an unknown outcome opens a review.
-#[step(irreversible, not_idempotent, unknown = review, owner = "printers", timeout = "2m")]
-pub async fn print(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("print", cx.key()).await
+#[step(irreversible, not_idempotent, unknown = review, owner = "logistics", timeout = "2m")]
+pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.ship(cx.key(), order).await
 }
-// ANCHOR_END: pivot
 
-// ANCHOR: after
 /// May follow a pivot: it is retried until it succeeds or opens a review.
-#[step(verifiable(check = find_notice), idempotent, retriable, retry(max_attempts = 20, initial_interval = "1s", max_interval = "5m"))]
-pub async fn notify(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("notify", cx.key()).await
-}
-// ANCHOR_END: after
-
-pub async fn find_notice(cx: &StepCx<Gateway>) -> Result<CheckResult<u64>, GatewayError> {
-    let notice = cx.env().query("find_notice").await?;
-    Ok(if cx.env().has(cx.effect_key()) { CheckResult::Applied(notice) } else { CheckResult::NotApplied })
-}
-
-// ANCHOR: environment
-pub struct Mailer {
-    pub unread: u64,
+#[step(verifiable(check = find_record), idempotent, retriable, retry(max_attempts = 20, initial_interval = "1s", max_interval = "5m"))]
+pub async fn notify(cx: &StepCx<Shop>) -> Result<u64, ApiError> {
+    cx.env().mock.post("notify", cx.key(), "").await
 }
 
 /// The environment of an engine. A step that takes `StepCx<T>` gets the field of type `T`.
 #[derive(Environment)]
-pub struct Services {
-    pub gateway: Gateway,
-    pub mailer: Mailer,
+struct Services {
+    shop: Shop,
+    warehouse: Warehouse,
 }
 
 #[step(read_only, idempotent)]
-pub async fn unread(cx: &StepCx<Mailer>) -> Result<u64, GatewayError> {
-    Ok(cx.env().unread)
+pub async fn price(cx: &StepCx<Warehouse>, item: &str) -> Result<u64, ApiError> {
+    cx.env().price(item).await
 }
-// ANCHOR_END: environment
 
 fn main() -> Result<(), Box<dyn Error>> {
     let contract = save_draft::CONTRACT;
@@ -110,17 +105,18 @@ fn main() -> Result<(), Box<dyn Error>> {
     assert_eq!(contract.reversibility, Reversibility::Kept);
     const { assert!(mail::CONTRACT.may_be_left_unknown() && !save_draft::CONTRACT.may_be_left_unknown()) };
 
-    assert_eq!(reserve::CONTRACT.inputs, ["title", "copies"]);
-    assert_eq!(reserve::CONTRACT.undo_retry, Retry::DEFAULT_UNDO.max_attempts(4));
+    assert_eq!(charge::CONTRACT.inputs, ["order", "cents"]);
+    assert_eq!(buy_label::CONTRACT.undo_retry, Retry::DEFAULT_UNDO.max_attempts(4));
     assert!(reserve::CONTRACT.undo_is_safe_when_absent() && !charge::CONTRACT.undo_is_safe_when_absent());
-    assert_eq!((print::CONTRACT.timeout, print::CONTRACT.unknown), (minutes(2), OnUnknown::Review));
-    assert!(print::CONTRACT.is_irreversible() && !print::CONTRACT.may_be_sent_again());
+    assert_eq!((ship::CONTRACT.timeout, ship::CONTRACT.unknown), (minutes(2), OnUnknown::Review));
+    assert!(ship::CONTRACT.is_irreversible() && !ship::CONTRACT.may_be_sent_again());
     const { assert!(notify::CONTRACT.retriable) };
-    assert_eq!(unread::CONTRACT.reversibility, Reversibility::ReadOnly);
-    let services = Services { gateway: Gateway::default(), mailer: Mailer { unread: 0 } };
-    let _: &Mailer = typed_sagas::Provides::provide(&services);
-    let gateway: &Gateway = typed_sagas::Provides::provide(&services);
-    assert!(gateway.sent().is_empty());
+    assert_eq!(price::CONTRACT.reversibility, Reversibility::ReadOnly);
+    let shop = Shop::default();
+    let services = Services { warehouse: shop.warehouse.clone(), shop };
+    let _: &Warehouse = typed_sagas::Provides::provide(&services);
+    let shop: &Shop = typed_sagas::Provides::provide(&services);
+    assert!(shop.mock.sent().is_empty());
     Ok(())
 }
 

@@ -1,98 +1,101 @@
-//! Failure classes, and how a saga handles a failed step.
+//! Failure classes, retry policies, and how a saga handles a failed step.
 
-use book_snippets::{Act, Gateway, GatewayError, run_scripted};
-use serde::{Deserialize, Serialize};
+use book_snippets::{Act, ApiError, ReservationId, Shop, TrackingNumber, run_in_shop};
 use std::error::Error;
-use typed_sagas::{
-    Failure, Saga, StepCx, StepError, StepOutput, UndoCx, contract::Class, decide::State, saga, step, undo,
-};
+use typed_sagas::{Step, contract::Class, prelude::*};
 
-#[step(compensable(undo = cancel_first), idempotent(key), retry(max_attempts = 2, initial_interval = "1ms"), timeout = "1s")]
-pub async fn first_choice(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("first_choice", cx.key()).await
+#[step(compensable(undo = release), idempotent(key), retry(max_attempts = 2, initial_interval = "1ms"), timeout = "1s")]
+pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), item).await
 }
-pub async fn cancel_first(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("cancel_first", cx.effect_key()).await
+
+async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn second_choice(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("second_choice", cx.key()).await
+pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.ship(cx.key(), order).await
 }
 
-#[derive(Debug, thiserror::Error, Serialize, Deserialize)]
-pub enum Refusal {
-    #[error(transparent)]
-    Gateway(#[from] StepError<GatewayError>),
+// ANCHOR: policy
+const CARRIER: Retry = Retry::PATIENT.max_attempts(10);
+
+#[step(compensable(undo = cancel_label), idempotent(key), retry = CARRIER, timeout = "2m")]
+pub async fn buy_label(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.buy_label(cx.key(), order).await
+}
+// ANCHOR_END: policy
+
+async fn cancel_label(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().carrier.cancel_label(cx.effect_key()).await
 }
 
-// ANCHOR: body
 /// `Err` means that the effect does not exist, so the saga can safely try an alternative.
-#[saga(version = 1, owner = "support")]
-pub async fn either(cx: &mut Saga) -> Result<String, Refusal> {
-    let reason = match first_choice(cx).await {
-        Ok(number) => return Ok(format!("first choice, {}", *number)),
-        Err(StepError::Failed(error)) => error.to_string(), // the step's own error
-        Err(StepError::Unanswered(unanswered)) => unanswered.message, // for example a timeout
+#[saga(version = 1, owner = "shop")]
+pub async fn either(cx: &mut Saga, order: String) -> Result<String, StepError<ApiError>> {
+    let reason = match reserve(cx, "book").await {
+        Ok(stock) => return Ok(format!("reservation {}", stock.0)),
+        Err(StepError::Failed(error)) => error.to_string(),
+        Err(StepError::Unanswered(unanswered)) => unanswered.message,
     };
-    second_choice(cx).await?;
-    Ok(format!("second choice, because {reason}"))
+    ship(cx, &order).await?;
+    Ok(format!("shipped by the supplier, because {reason}"))
 }
-// ANCHOR_END: body
 
-// ANCHOR: undo
-/// Undoes the first choice before it takes the second.
-#[saga(version = 1, owner = "support")]
-pub async fn plan_b(cx: &mut Saga) -> Result<String, Refusal> {
-    let first = first_choice(cx).await?;
-    if *first % 2 == 1 {
-        undo(cx, first).await?;
-        second_choice(cx).await?;
-        return Ok("second choice".to_owned());
-    }
-    Ok("first choice".to_owned())
+/// Releases the first choice before it ships a substitute.
+#[saga(version = 1, owner = "shop")]
+pub async fn substitute(cx: &mut Saga, order: String) -> Result<(), StepError<ApiError>> {
+    let stock = reserve(cx, "book").await?;
+    undo(cx, stock).await?;
+    ship(cx, &order).await?;
+    Ok(())
 }
-// ANCHOR_END: undo
 
-// ANCHOR: best_effort
-/// `second_choice` is the pivot. The next step may fail, because the saga completes without it.
-#[saga(version = 1, owner = "support")]
-pub async fn best_effort(cx: &mut Saga) -> Result<bool, Refusal> {
-    second_choice(cx).await?;
-    Ok(first_choice(cx).await.is_ok())
+/// `ship` is the pivot. The next step may fail, because the saga completes without it.
+#[saga(version = 1, owner = "shop")]
+pub async fn best_effort(cx: &mut Saga, order: String) -> Result<bool, StepError<ApiError>> {
+    ship(cx, &order).await?;
+    Ok(reserve(cx, "gift").await.is_ok())
 }
-// ANCHOR_END: best_effort
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let refused = GatewayError::Refused { request: 7 };
-    assert_eq!(GatewayError::Busy.class(), Class::Transient);
+    let refused = ApiError::Refused { request: 7 };
+    assert_eq!(ApiError::Busy.class(), Class::Transient);
     assert_eq!(
         (refused.class(), refused.code(), refused.reference()),
-        (Class::Refused, Some("no_slot"), Some("7".into()))
+        (Class::Refused, Some("declined"), Some("7".into()))
     );
-    assert_eq!(GatewayError::NoReply.class(), Class::Unknown);
+    assert_eq!(ApiError::NoReply.class(), Class::Unknown);
 
-    let run = run_scripted(either(), &[("first_choice", &[Act::Refuse])]).await?;
-    assert_eq!(run.sent, ["first_choice", "second_choice"]);
-    // The outcome of the first choice is unknown, so the engine undoes it before the body sees the error.
-    let run = run_scripted(either(), &[("first_choice", &[Act::LoseReply, Act::LoseReply])]).await?;
-    assert_eq!(run.sent, ["first_choice", "first_choice", "cancel_first", "second_choice"]);
-    assert_eq!((run.status.state, run.effects), (State::Completed, vec!["second_choice"]));
+    let order = || "order-1".to_owned();
+    let run = run_in_shop(either(order()), &[("reserve", &[Act::Refuse])]).await?;
+    assert_eq!(run.sent, ["reserve", "ship"]);
+    // The outcome of the reservation is unknown, so the engine undoes it before the body sees the error.
+    let run = run_in_shop(either(order()), &[("reserve", &[Act::LoseReply, Act::LoseReply])]).await?;
+    assert_eq!(run.sent, ["reserve", "reserve", "release", "ship"]);
+    assert_eq!((run.status.state, run.effects), (RunState::Completed, vec!["ship"]));
 
-    let run = run_scripted(plan_b(), &[("cancel_first", &[Act::LoseReply])]).await?;
-    assert_eq!(run.sent, ["first_choice", "cancel_first", "cancel_first", "second_choice"]);
-    assert_eq!((run.status.state, run.effects), (State::Completed, vec!["second_choice"]));
+    let run = run_in_shop(substitute(order()), &[("release", &[Act::LoseReply])]).await?;
+    assert_eq!(run.sent, ["reserve", "release", "release", "ship"]);
+    assert_eq!((run.status.state, run.effects), (RunState::Completed, vec!["ship"]));
 
-    let run = run_scripted(best_effort(), &[("first_choice", &[Act::Refuse])]).await?;
-    assert_eq!((run.status.state, run.effects), (State::Completed, vec!["second_choice"]));
-    let run = run_scripted(best_effort(), &[("first_choice", &[Act::LoseReply, Act::LoseReply])]).await?;
-    assert_eq!(run.sent, ["second_choice", "first_choice", "first_choice", "cancel_first"]);
-    assert_eq!((run.status.state, run.effects), (State::Completed, vec!["second_choice"]));
+    let run = run_in_shop(best_effort(order()), &[("reserve", &[Act::Refuse])]).await?;
+    assert_eq!((run.status.state, run.effects), (RunState::Completed, vec!["ship"]));
+    let run = run_in_shop(best_effort(order()), &[("reserve", &[Act::LoseReply, Act::LoseReply])]).await?;
+    assert_eq!(run.sent, ["ship", "reserve", "reserve", "release"]);
+    assert_eq!((run.status.state, run.effects), (RunState::Completed, vec!["ship"]));
     Ok(())
 }
 
 #[test]
 fn a_failed_step_leaves_no_effect() -> Result<(), Box<dyn Error>> {
     main()
+}
+
+#[test]
+fn the_carriers_policy_lasts_four_to_nine_minutes() {
+    assert_eq!(buy_label::CONTRACT.retry, CARRIER);
+    assert_eq!(CARRIER.total_delay(), millis(255_500)..=seconds(511));
 }

@@ -1,83 +1,64 @@
 //! Evidence by reference and by value, and how each affects an unwind.
 
-use book_snippets::{Gateway, GatewayError, run_scripted};
-use serde::{Deserialize, Serialize};
+use book_snippets::{ApiError, ReservationId, Shop, TrackingNumber, run_in_shop};
 use std::error::Error;
-use typed_sagas::{CheckResult, Done, Saga, StepCx, StepError, StepOutput, UndoCx, decide::State, saga, step};
+use typed_sagas::{CheckResult, prelude::*};
 
 #[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("reserve", cx.key()).await
+pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), item).await
 }
 
-pub async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("release", cx.effect_key()).await
+async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
 }
 
-// ANCHOR: needs
-/// Borrows the evidence: the reservation can still be undone.
-#[step(compensable(undo = remove_label), idempotent(key))]
-pub async fn label(cx: &StepCx<Gateway>, slot: &Done<reserve>) -> Result<u64, GatewayError> {
-    cx.env().post("label", cx.key(), &format!("slot {}", **slot)).await
-}
-// ANCHOR_END: needs
-
-pub async fn remove_label(
-    cx: &UndoCx<Gateway>,
-    _slot: &Done<reserve>,
-    _made: StepOutput<'_, u64>,
-) -> Result<(), GatewayError> {
-    cx.env().revert("remove_label", cx.effect_key()).await
+// ANCHOR: steps
+#[step(compensable(undo = cancel_label), idempotent(key))]
+pub async fn buy_label(cx: &StepCx<Shop>, order: &str, _stock: &Done<reserve>) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.buy_label(cx.key(), order).await
 }
 
-// ANCHOR: consumes
-/// Consumes the evidence: once this step completes, the reservation is no longer undone.
-#[step(verifiable(check = find_handover), no_undo, idempotent(key))]
-pub async fn hand_over(cx: &StepCx<Gateway>, slot: Done<reserve>) -> Result<u64, GatewayError> {
-    cx.env().post("hand_over", cx.key(), &format!("slot {}", *slot)).await
-}
-// ANCHOR_END: consumes
-
-pub async fn find_handover(cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<CheckResult<u64>, GatewayError> {
-    let number = cx.env().query("find").await?;
-    Ok(if cx.env().has(cx.effect_key()) { CheckResult::Applied(number) } else { CheckResult::NotApplied })
+#[step(verifiable(check = find_shipment), no_undo, idempotent(key))]
+pub async fn hand_over(cx: &StepCx<Shop>, order: &str, _stock: Done<reserve>) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.ship(cx.key(), order).await
 }
 
-#[derive(Debug, thiserror::Error, Serialize, Deserialize)]
-pub enum Refusal {
-    #[error("changed our mind")]
-    ChangedOurMind,
-    #[error(transparent)]
-    Gateway(#[from] StepError<GatewayError>),
+#[saga(version = 1, owner = "shop")]
+pub async fn borrowed(cx: &mut Saga, order: String) -> Result<(), PlainFailure> {
+    let stock = reserve(cx, "book").await?;
+    buy_label(cx, &order, &stock).await?;
+    Err(PlainFailure::refused("no longer wanted")) // cancels the label, then releases the stock
 }
 
-// ANCHOR: sagas
-#[saga(version = 1, owner = "support")]
-pub async fn borrowed(cx: &mut Saga) -> Result<(), Refusal> {
-    let slot = reserve(cx).await?;
-    label(cx, &slot).await?;
-    Err(Refusal::ChangedOurMind) // unwinds: remove_label, then release
+#[saga(version = 1, owner = "shop")]
+pub async fn consumed(cx: &mut Saga, order: String) -> Result<(), PlainFailure> {
+    let stock = reserve(cx, "book").await?;
+    hand_over(cx, &order, stock).await?;
+    Err(PlainFailure::refused("no longer wanted")) // nothing is left to undo
+}
+// ANCHOR_END: steps
+
+async fn cancel_label(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().carrier.cancel_label(cx.effect_key()).await
 }
 
-#[saga(version = 1, owner = "support")]
-pub async fn consumed(cx: &mut Saga) -> Result<(), Refusal> {
-    let slot = reserve(cx).await?;
-    hand_over(cx, slot).await?;
-    Err(Refusal::ChangedOurMind) // unwinds: nothing is left to undo
+async fn find_shipment(cx: &StepCx<Shop>) -> Result<CheckResult<TrackingNumber>, ApiError> {
+    let parcel = cx.env().carrier.find_shipment(cx.effect_key()).await?;
+    Ok(parcel.map_or(CheckResult::NotApplied, CheckResult::Applied))
 }
-// ANCHOR_END: sagas
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let run = run_scripted(borrowed(), &[]).await?;
-    assert_eq!(run.status.state, State::Refused);
-    assert_eq!(run.sent, ["reserve", "label", "remove_label", "release"]);
+    let run = run_in_shop(borrowed("order-1".to_owned()), &[]).await?;
+    assert_eq!(run.status.state, RunState::Refused);
+    assert_eq!(run.sent, ["reserve", "buy_label", "cancel_label", "release"]);
     assert!(run.effects.is_empty());
 
-    let run = run_scripted(consumed(), &[]).await?;
-    assert_eq!(run.status.state, State::Refused);
-    assert_eq!(run.sent, ["reserve", "hand_over"]);
-    assert_eq!(run.effects, ["reserve", "hand_over"]); // the handover is `no_undo`
+    let run = run_in_shop(consumed("order-1".to_owned()), &[]).await?;
+    assert_eq!(run.status.state, RunState::Refused);
+    assert_eq!(run.sent, ["reserve", "ship"]);
+    assert_eq!(run.effects, ["reserve", "ship"]); // the handover is `no_undo`
     Ok(())
 }
 

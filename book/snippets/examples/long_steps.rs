@@ -61,12 +61,10 @@ mod tests {
     #[tokio::test]
     async fn the_import_resumes_from_its_checkpoint() -> Result<(), PlainFailure> {
         let test = TestCx::new(Warehouse::default());
-        // ANCHOR: test
         let call = test.call(|cx| import(cx, 2_500)).with_checkpoint(&2_000_u64);
         let _imported = call.run().await?;
         assert_eq!(call.checkpoint::<u64>(), Some(2_500));
         assert_eq!(call.progress().as_deref(), Some("2500 of 2500 rows"));
-        // ANCHOR_END: test
         assert_eq!(test.env().rows().len(), 500);
         Ok(())
     }

@@ -1,56 +1,54 @@
-//! Tables of failure handling: the gateway's behaviour, the requests that the engine sends, and the final state.
+//! Tables of failure handling: the service's behaviour, the requests that the engine sends, and the final state.
 
 use book_snippets::Act::{Apply, Busy, Hang, LoseReply, LoseRequest, Refuse};
-use book_snippets::{Act, Gateway, GatewayError, run_scripted};
+use book_snippets::{Act, ApiError, Shop, run_in_shop};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use typed_sagas::{CheckResult, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step};
 
 #[derive(Debug, thiserror::Error, Serialize, Deserialize)]
 #[error(transparent)]
-pub struct Refusal(#[from] StepError<GatewayError>);
+pub struct Refusal(#[from] StepError<ApiError>);
 
-async fn found(cx: &StepCx<Gateway>) -> Result<CheckResult<u64>, GatewayError> {
-    let number = cx.env().query("find").await?;
-    Ok(if cx.env().has(cx.effect_key()) { CheckResult::Applied(number) } else { CheckResult::NotApplied })
+async fn found(cx: &StepCx<Shop>) -> Result<CheckResult<u64>, ApiError> {
+    let number = cx.env().mock.query("find").await?;
+    Ok(if cx.env().mock.has(cx.effect_key()) { CheckResult::Applied(number) } else { CheckResult::NotApplied })
 }
 
-// ANCHOR: steps
 /// Idempotent, with an undo that is safe if the effect does not exist.
 #[step(compensable(undo = release), idempotent(key), retry(max_attempts = 3, initial_interval = "1ms"), timeout = "100ms")]
-pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("send", cx.key()).await
+pub async fn reserve(cx: &StepCx<Shop>) -> Result<u64, ApiError> {
+    cx.env().mock.post("send", cx.key(), "").await
 }
 
 /// Not idempotent, but verifiable.
 #[step(irreversible, verifiable(check = find), not_idempotent, retry(max_attempts = 3, initial_interval = "1ms"), timeout = "100ms")]
-pub async fn charge(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("send", cx.key()).await
+pub async fn charge(cx: &StepCx<Shop>) -> Result<u64, ApiError> {
+    cx.env().mock.post("send", cx.key(), "").await
 }
 
 /// Neither idempotent nor verifiable.
 #[step(irreversible, not_idempotent, unknown = review, retry(max_attempts = 3, initial_interval = "1ms"))]
-pub async fn print(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("send", cx.key()).await
+pub async fn print(cx: &StepCx<Shop>) -> Result<u64, ApiError> {
+    cx.env().mock.post("send", cx.key(), "").await
 }
 
 /// Retriable. The tests call it after a pivot.
 #[step(verifiable(check = find), idempotent(key), retriable, retry(max_attempts = 3, initial_interval = "1ms"))]
-pub async fn notify(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("send", cx.key()).await
+pub async fn notify(cx: &StepCx<Shop>) -> Result<u64, ApiError> {
+    cx.env().mock.post("send", cx.key(), "").await
 }
-// ANCHOR_END: steps
 
-pub async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("undo", cx.effect_key()).await
+pub async fn release(cx: &UndoCx<Shop>, _made: StepOutput<'_, u64>) -> Result<(), ApiError> {
+    cx.env().mock.revert("undo", cx.effect_key()).await
 }
-pub async fn find(cx: &StepCx<Gateway>) -> Result<CheckResult<u64>, GatewayError> {
+pub async fn find(cx: &StepCx<Shop>) -> Result<CheckResult<u64>, ApiError> {
     found(cx).await
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn pivot(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("pivot", cx.key()).await
+pub async fn pivot(cx: &StepCx<Shop>) -> Result<u64, ApiError> {
+    cx.env().mock.post("pivot", cx.key(), "").await
 }
 
 #[saga(version = 1, owner = "support")]
@@ -75,7 +73,7 @@ pub async fn notifying(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The gateway's script, the requests that the step under test causes, and the final state.
+/// The mock's script, the requests that the step under test causes, and the final state.
 type Row = (&'static [Act], &'static [&'static str], &'static str);
 
 const RESERVE: &[Row] = &[
@@ -110,10 +108,10 @@ const TABLES: [(&str, &[Row]); 4] = [("reserve", RESERVE), ("charge", CHARGE), (
 async fn check_row(saga: &str, (acts, sent, state): Row) -> Result<(), Box<dyn Error>> {
     let script = &[("send", acts)];
     let run = match saga {
-        "reserve" => run_scripted(reserving(), script).await?,
-        "charge" => run_scripted(charging(), script).await?,
-        "print" => run_scripted(printing(), script).await?,
-        _ => run_scripted(notifying(), script).await?,
+        "reserve" => run_in_shop(reserving(), script).await?,
+        "charge" => run_in_shop(charging(), script).await?,
+        "print" => run_in_shop(printing(), script).await?,
+        _ => run_in_shop(notifying(), script).await?,
     };
     let mut requests: Vec<&str> = run.sent.into_iter().filter(|operation| *operation != "pivot").collect();
     // A check that finds nothing before the quiet time is repeated.
@@ -141,7 +139,7 @@ fn each_row_ends_as_listed() -> Result<(), Box<dyn Error>> {
 }
 
 #[test]
-fn the_book_shows_these_rows() {
+fn the_documentation_shows_these_rows() {
     let describe = |act: &Act| match act {
         Apply => "succeeds",
         Busy => "busy",
@@ -158,5 +156,5 @@ fn the_book_shows_these_rows() {
         }
     }
     let table = format!("| --- |\n{}\n\n", lines.join("\n"));
-    assert!(include_str!("../../src/when-a-step-fails.md").contains(&table), "{table}");
+    assert!(include_str!("../../../typed-sagas/src/docs/step/failure_examples.md").contains(&table), "{table}");
 }

@@ -1,48 +1,60 @@
-//! `undo_on_error!`: a trip by air fails partway, and the saga books a train instead.
+//! `undo_on_error!`: a bundle is only partly in stock, and the saga reserves a voucher instead.
 
-use book_snippets::{Gateway, GatewayError};
-use typed_sagas::{Saga, StepCx, StepError, StepOutput, UndoCx, part, saga, step, undo_on_error};
+use book_snippets::{ApiError, ReservationId, Shop};
+use typed_sagas::prelude::*;
 
-// ANCHOR: saga
-#[part]
-async fn by_air(cx: &mut Saga) -> Result<(), StepError<GatewayError>> {
-    book(cx, "flight").await?;
-    book(cx, "hotel").await?;
+#[saga(version = 1, owner = "shop")]
+pub async fn gift(cx: &mut Saga) -> Result<(), StepError<ApiError>> {
+    // ANCHOR: block
+    let bundle = undo_on_error!(cx, {
+        reserve(cx, "camera").await?;
+        reserve(cx, "lens").await?;
+        Ok(())
+    })
+    .await;
+    if bundle.is_err() {
+        reserve(cx, "voucher").await?; // the camera has been released
+    }
+    // ANCHOR_END: block
     Ok(())
 }
 
-#[saga(version = 1, owner = "travel", parts(by_air))]
-pub async fn trip(cx: &mut Saga) -> Result<(), StepError<GatewayError>> {
-    if undo_on_error!(cx, { by_air(cx).await }).await.is_err() {
-        book(cx, "night train").await?;
+#[part]
+async fn reserve_bundle(cx: &mut Saga) -> Result<(), StepError<ApiError>> {
+    reserve(cx, "camera").await?;
+    reserve(cx, "lens").await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop", parts(reserve_bundle))]
+pub async fn gift_with_a_part(cx: &mut Saga) -> Result<(), StepError<ApiError>> {
+    if undo_on_error!(cx, { reserve_bundle(cx).await }).await.is_err() {
+        reserve(cx, "voucher").await?;
     }
     Ok(())
 }
-// ANCHOR_END: saga
 
-#[step(compensable(undo = cancel), idempotent(key))]
-pub async fn book(cx: &StepCx<Gateway>, _item: &str) -> Result<u64, GatewayError> {
-    cx.env().apply("book", cx.key()).await
+#[step(compensable(undo = release), idempotent(key))]
+pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), item).await
 }
 
-pub async fn cancel(cx: &UndoCx<Gateway>, _item: &str, _booked: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("cancel", cx.effect_key()).await
+async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use book_snippets::Act;
-    use std::sync::Arc;
-    use typed_sagas::{Engine, MemoryStore, RunOutcome, store::VirtualClock};
+    use book_snippets::{Act, run_in_shop};
 
-    #[tokio::test(start_paused = true)]
+    #[tokio::test]
     async fn a_failed_block_is_undone_before_the_fallback() -> Result<(), Box<dyn std::error::Error>> {
-        let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
-        let engine = Engine::builder(store, gateway.clone()).saga::<trip>().start().await?;
-        gateway.script("book", &[Act::Apply, Act::Refuse]); // the hotel is full
-        assert_eq!(engine.start(trip()).await?.outcome().await?, RunOutcome::Completed(()));
-        assert_eq!(gateway.sent(), ["book", "book", "cancel", "book"]); // the flight is cancelled first
+        let no_lens: &[(&str, &[Act])] = &[("reserve", &[Act::Apply, Act::Refuse])];
+        for run in [run_in_shop(gift(), no_lens).await?, run_in_shop(gift_with_a_part(), no_lens).await?] {
+            assert_eq!(run.sent, ["reserve", "reserve", "release", "reserve"]); // the camera is released first
+            assert_eq!((run.status.state, run.effects), (RunState::Completed, vec!["reserve"]));
+        }
         Ok(())
     }
 }

@@ -14,12 +14,10 @@ async fn fetch_price(item: &str) -> anyhow::Result<u64> {
     item.parse().context("reading the reply").context("fetching the price")
 }
 
-// ANCHOR: classify
 #[step(read_only, idempotent)]
 pub async fn price(_cx: &StepCx, item: &str) -> Result<u64, PlainFailure> {
     fetch_price(item).await.or_transient() // returns an `anyhow::Result`
 }
-// ANCHOR_END: classify
 
 #[tokio::test]
 async fn anyhow_errors_keep_their_causes_in_each_class() {

@@ -11,8 +11,8 @@ use std::sync::Arc;
 /// this macro before you retry it or fall back to an alternative.
 ///
 /// The block is written like a branch of [`join!`](crate::join): it evaluates to a `Result` with the saga's error type,
-/// and `?` and `return` leave only the block. An effect that cannot be undone is allowed only where the block can no
-/// longer fail. The macro works only inside `#[saga]` and `#[part]`.
+/// and `?` and `return` leave only the block. It can contain steps, waits, parts and branches. If it returns `Ok`, its
+/// steps become ordinary steps of the run. The macro works only inside `#[saga]` and `#[part]`.
 ///
 /// ```
 /// # use saga_core::{PlainFailure, Saga, StepCx, saga, sleep, step, time::hours, undo_on_error};
@@ -33,6 +33,25 @@ use std::sync::Arc;
 ///     Ok(())
 /// }
 /// ```
+///
+/// # What the block may do
+///
+/// - A call that cannot be undone is allowed only where the block can no longer fail. The exception is a `no_undo` step
+///   without a check or `unknown = review`, which is allowed anywhere and is not undone.
+/// - A block that calls a step must not assign to an outer variable, because the change would outlive the undo. A
+///   method that changes such a variable gets the warning `outlives_branch`.
+///
+/// # Other ways to handle a partial failure
+///
+/// If a saga continues after a part or a branch has failed partway, the compiler warns (`half_done`), and the simulator
+/// reports it. This macro is one of four fixes:
+///
+/// | to | write |
+/// | --- | --- |
+/// | undo the completed steps | `undo_on_error!` |
+/// | undo all branches of [`all!`](crate::all) when one fails | `fail fast` |
+/// | choose which branches to undo | end each branch with `Ok(step(cx, ..).await)`, then `undo` the unwanted results |
+/// | keep the effects | `allow(half_done)`, which also disables the simulator's check |
 #[macro_export]
 macro_rules! undo_on_error {
     ($saga:ident, $block:block $(,)?) => {{

@@ -231,6 +231,8 @@ impl CancelFlag {
 /// A fencing token for the worker's lease on a run.
 ///
 /// Send the epoch to the remote service, so that it can reject a late request from a worker that has lost the run.
+///
+#[doc = include_str!("../docs/leases.md")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Fence {
     /// Increases with each claim of the run. The remote service should reject an epoch below the highest it has seen.
@@ -507,7 +509,7 @@ impl<E> StepCx<E> {
         self.undo.attempt.call
     }
 
-    /// Returns the number of this attempt, starting at 1.
+    /// Returns the number of this attempt, starting at 1. A step, its check and its undo are counted separately.
     pub fn attempt(&self) -> u32 {
         self.undo.attempt.attempt
     }
@@ -523,6 +525,8 @@ impl<E> StepCx<E> {
     }
 
     /// Returns whether the run was cancelled, or this step's branch lost a race.
+    ///
+    /// The step may then return early, if it has sent nothing yet.
     ///
     /// It is always `false` in an undo, because cancelling does not stop an undo.
     pub fn is_cancelled(&self) -> bool {

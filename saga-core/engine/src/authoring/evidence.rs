@@ -13,11 +13,20 @@ use std::ops::Deref;
 ///
 /// Take it as a parameter of a later step, and the compiler checks the order of the steps:
 /// - A step with a `&Done<S>` parameter can only run after `S`.
-/// - A step with a `Done<S>` parameter also **consumes** the evidence. If the consuming step has an undo, an unwind
-///   undoes that step first and then `S`. Otherwise `S` becomes permanent once the consuming step completes.
+/// - A step with a `Done<S>` parameter also **consumes** the evidence.
 ///
 /// Only the engine can create a `Done`: it has no constructor, is not `Clone`, and cannot be serialized. Rust's
 /// ownership rules therefore enforce the order of steps, across branches too, and prevent use after consumption.
+///
+/// # Consumed evidence in an unwind
+///
+/// If the consuming step has an undo, an unwind undoes that step first and then `S`. The consumer's undo must therefore
+/// not undo `S` too.
+///
+/// If the consuming step has no undo, `S` becomes permanent once that step completes. For a consumer that is only
+/// `verifiable`, the compiler warns about this. Add `no_undo` to confirm it, as `hand_over` does here:
+///
+#[doc = include_str!("../docs/evidence.md")]
 pub struct Done<S: Step> {
     run: RunId,
     pub(super) call: CallNumber,

@@ -45,6 +45,10 @@ use std::time::Duration;
 /// `sqlx::Error`.
 ///
 /// For more detail, define an enum and derive [`Failure`]. The compiler then requires a class for each variant.
+///
+#[doc = include_str!("../docs/errors_after_a_request.md")]
+///
+#[doc = include_str!("../docs/database_errors.md")]
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{message}")]
 #[doc(alias("ApplicationFailure", "TerminalError"))]

@@ -47,8 +47,12 @@ pub trait Failure: Journaled + std::error::Error + Send + Sync + 'static {
 
     /// Returns the delay that the remote service requests before a retry, as in HTTP's `Retry-After` header.
     ///
+    /// The engine waits at least that long, up to a day. If the error repeats, the engine waits longer each time, even
+    /// if the service asks for no delay. The delay is ignored if the class is `refused`.
+    ///
     /// An attempt that fails with such a delay does not count towards the step's retry policy, but `total_timeout` and
-    /// the saga's deadline still apply. The delay is ignored if the class is `refused`.
+    /// the saga's deadline still apply. Undos and checks have limits of their own: see
+    /// "Limits and defaults" in the book.
     fn retry_after(&self) -> Option<Duration> {
         None
     }

@@ -29,9 +29,7 @@ use uuid::Uuid;
 /// The form in which an idempotency key is sent. In every form, each call and each undo has a key of its own, which
 /// is the same for all attempts and workers.
 ///
-/// To the remote service, two forms of one key are different keys, so use the same form in a step, its check and its
-/// undo. The journal records the form that a call has used. If a retry, a check or an undo of that call asks for another
-/// form, for example after a deploy, it gets the recorded one.
+#[doc = include_str!("../docs/key_forms.md")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum KeyForm {

@@ -14,14 +14,18 @@ use std::io;
 ///
 /// | class | errors |
 /// | --- | --- |
-/// | transient | no connection was made, or the statement lost a conflict: a deadlock, a serialization failure or a lock timeout |
-/// | transient | your configuration is wrong: credentials, privileges, a missing table or invalid SQL |
-/// | refused | a constraint, a trigger or the column's type rejects the data |
-/// | unknown | anything else, such as a lost connection, a cancelled statement, `RowNotFound` or a row that cannot be decoded |
+/// | transient | no connection was made: a pool timeout, a refused connection, too many connections, or a server that is starting up |
+/// | transient | the statement lost a conflict: a deadlock, a serialization failure or a lock timeout |
+/// | transient | your configuration is wrong: credentials, privileges, a missing table or invalid SQL. Someone can fix that, and the request is not at fault |
+/// | refused | a constraint, a trigger's `RAISE` or `SIGNAL`, or the column's type rejects the data |
+/// | unknown | anything else, such as a lost connection, a cancelled statement, a shutdown or a row that cannot be decoded |
+/// | unknown | `RowNotFound`, because the statement ran. Use `fetch_optional` if the row can be missing |
 ///
 /// The class applies in a check, a `read_only` step and a transactional step. **In any other step, the error counts as
 /// unknown**, because the statement may have followed the step's effect. To rule out the effect, inspect the error and
 /// return [`PlainFailure::refused`] or [`PlainFailure::transient`].
+///
+/// A transactional step is rolled back as a whole, so the engine treats its unknown errors as transient.
 ///
 /// The message has the database's text and error code, but never the connection options.
 impl From<Error> for PlainFailure {
