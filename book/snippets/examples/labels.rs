@@ -1,10 +1,9 @@
 //! Labels: finding orders by customer and amount.
 
-use book_snippets::{Gateway, GatewayError};
+use book_snippets::{ApiError, PaymentId, Shop};
 use serde::{Deserialize, Serialize};
 use typed_sagas::{Saga, StepCx, StepError, saga, step};
 
-// ANCHOR: saga
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Cart {
     customer: String,
@@ -12,19 +11,26 @@ pub struct Cart {
     coupon: Option<String>,
 }
 
+// ANCHOR: saga
+#[saga(version = 1, owner = "shop", labels(customer: String = cart.customer, cents: u64 = cart.cents))]
+pub async fn order(cx: &mut Saga, cart: Cart) -> Result<PaymentId, StepError<ApiError>> {
+    Ok(charge(cx, &cart.customer, cart.cents).await?.into_inner())
+}
+// ANCHOR_END: saga
+
+/// A run without a coupon does not get the optional label.
 #[saga(
     version = 1,
     owner = "shop",
     labels(customer: String = cart.customer, cents: u64 = cart.cents, coupon: Option<String> = cart.coupon)
 )]
-pub async fn order(cx: &mut Saga, cart: Cart) -> Result<u64, StepError<GatewayError>> {
-    Ok(charge(cx, cart.cents).await?.into_inner())
+pub async fn promotion(cx: &mut Saga, cart: Cart) -> Result<PaymentId, StepError<ApiError>> {
+    Ok(charge(cx, &cart.customer, cart.cents).await?.into_inner())
 }
-// ANCHOR_END: saga
 
 #[step(irreversible, idempotent(key))]
-pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
-    cx.env().apply("charge", cx.key()).await
+pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
+    cx.env().payments.charge(cx.key(), order, cents).await
 }
 
 #[cfg(test)]
@@ -57,9 +63,11 @@ mod tests {
     #[test]
     fn every_kind_of_start_stores_each_label_once() {
         let order = || {
-            explore(|| order(cart("C-17", 900))).environment(|_| Gateway::default()).check("it has two labels", |end| {
-                std::iter::once(end).chain(&end.children).all(|end| end.run.labels.len() == 2)
-            })
+            explore(|| promotion(cart("C-17", 900)))
+                .environment(|_| Shop::default())
+                .check("it has two labels", |end| {
+                    std::iter::once(end).chain(&end.children).all(|end| end.run.labels.len() == 2)
+                })
         };
         for started in [order(), order().in_a_transaction(), order().on_a_schedule(Overlap::SideBySide).faults(1)] {
             assert!(started.prove().schedules > 10);

@@ -1,53 +1,64 @@
-//! A rental that exposes its state and answers requests for an extension.
+//! A basket that answers requests for more items, and a delivery that publishes its stage.
 
-use book_snippets::{Gateway, GatewayError};
+use book_snippets::{ApiError, ReservationId, Shop, TrackingNumber};
 use serde::{Deserialize, Serialize};
-use typed_sagas::time::days;
-use typed_sagas::{
-    Saga, Signal, StepCx, StepError, StepOutput, UndoCx, answer_request, publish_state, request, saga, step,
-};
+use typed_sagas::prelude::*;
+use typed_sagas::{answer_request, publish_state, request};
 
 // ANCHOR: saga
-#[derive(Debug, PartialEq, Serialize, Deserialize)]
-pub enum Progress {
-    Rented { nights: u32 },
-    Over,
-}
-
-/// A request for more nights. The answer is the new total of nights, or an error message.
 #[derive(Debug, Serialize, Deserialize, Signal)]
-#[signal(answer = Result<u32, String>)]
-pub struct Extend {
-    nights: u32,
-}
+#[signal(answer = bool)]
+pub struct AddItem(String);
 
-#[saga(version = 1, owner = "reception")]
-pub async fn rental(cx: &mut Saga, mut nights: u32) -> Result<u32, StepError<GatewayError>> {
-    book(cx, nights).await?;
-    publish_state::<Progress>(cx, Progress::Rented { nights }).await;
-    while let Some((extend, reply)) = request::<Extend>(cx).within(days(2)).await {
-        let answer = match book(cx, extend.nights).await {
-            Ok(_) => {
-                nights += extend.nights;
-                publish_state::<Progress>(cx, Progress::Rented { nights }).await;
-                Ok(nights)
-            }
-            Err(error) => Err(error.to_string()),
-        };
-        answer_request(cx, reply, answer).await;
+#[saga(version = 1, owner = "shop")]
+pub async fn basket(cx: &mut Saga, order: String) -> Result<TrackingNumber, StepError<ApiError>> {
+    while let Some((AddItem(item), reply)) = request::<AddItem>(cx).within(hours(1)).await {
+        let is_reserved = reserve(cx, &item).await.is_ok();
+        answer_request(cx, reply, is_reserved).await;
     }
-    publish_state::<Progress>(cx, Progress::Over).await;
-    Ok(nights)
+    Ok(ship(cx, &order).await?.into_inner())
 }
 // ANCHOR_END: saga
 
-#[step(compensable(undo = cancel), idempotent(key))]
-pub async fn book(cx: &StepCx<Gateway>, _nights: u32) -> Result<u64, GatewayError> {
-    cx.env().apply("book", cx.key()).await
+pub async fn add_item(run: &Handle<basket>, form_id: &str, item: String) -> Result<bool, ClientError> {
+    // ANCHOR: ask
+    let is_reserved = run.ask_once(form_id, AddItem(item)).await?;
+    // ANCHOR_END: ask
+    Ok(is_reserved)
 }
 
-pub async fn cancel(cx: &UndoCx<Gateway>, _nights: u32, _booked: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("cancel", cx.effect_key()).await
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+pub enum Stage {
+    Shipped(TrackingNumber),
+    Delivered,
+}
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+pub struct Signed;
+
+#[saga(version = 1, owner = "shop")]
+pub async fn delivery(cx: &mut Saga, order: String) -> Result<(), StepError<ApiError>> {
+    // ANCHOR: publish
+    let parcel = ship(cx, &order).await?;
+    publish_state::<Stage>(cx, Stage::Shipped(*parcel)).await;
+    // ANCHOR_END: publish
+    signal::<Signed>(cx).forever().await;
+    publish_state::<Stage>(cx, Stage::Delivered).await;
+    Ok(())
+}
+
+#[step(compensable(undo = release), idempotent(key))]
+pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), item).await
+}
+
+pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
+}
+
+#[step(irreversible, idempotent(key))]
+pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.ship(cx.key(), order).await
 }
 
 #[cfg(test)]
@@ -56,33 +67,44 @@ mod tests {
     use book_snippets::Act;
     use std::sync::Arc;
     use typed_sagas::journal::CallState;
-    use typed_sagas::{Client, Engine, MemoryStore, RunOutcome, decide::State, simulate::explore, store::VirtualClock};
+    use typed_sagas::{decide::State, simulate::explore, store::VirtualClock};
 
     #[tokio::test(start_paused = true)]
     async fn a_repeated_request_gets_the_same_answer() -> Result<(), Box<dyn std::error::Error>> {
-        let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
-        let _worker = Engine::builder(store.clone(), gateway.clone()).saga::<rental>().start().await?;
+        let (store, shop) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Shop::default());
+        let _worker = Engine::builder(store.clone(), shop.clone()).saga::<basket>().start().await?;
         let client = Client::new(store);
-        // ANCHOR: run
-        let run = client.start(rental(2)).await?;
-        assert_eq!(run.ask_once("form 17", Extend { nights: 3 }).await?, Ok(5));
-        assert_eq!(run.ask_once("form 17", Extend { nights: 3 }).await?, Ok(5)); // no second booking
-        assert_eq!(run.published_state().await?, Some(Progress::Rented { nights: 5 }));
+        let run = client.start(basket("A-1".to_owned())).await?;
+        assert!(add_item(&run, "form 17", "lamp".to_owned()).await?);
+        assert!(add_item(&run, "form 17", "lamp".to_owned()).await?);
+        assert_eq!(shop.mock.sent(), ["reserve"]);
 
-        gateway.script("book", &[Act::Refuse]);
-        assert_eq!(run.ask(Extend { nights: 30 }).await?, Err("the gateway refused".to_owned()));
-        // ANCHOR_END: run
-        assert_eq!(run.outcome().await?, RunOutcome::Completed(5));
-        assert_eq!(run.published_state().await?, Some(Progress::Over));
+        shop.mock.script("reserve", &[Act::Refuse]);
+        assert!(!run.ask(AddItem("piano".to_owned())).await?);
+        assert_eq!(run.outcome().await?, RunOutcome::Completed(TrackingNumber(3)));
+        assert_eq!(shop.mock.bodies(), ["lamp", "A-1"]);
+        Ok(())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_client_reads_the_stage_during_and_after_the_run() -> Result<(), Box<dyn std::error::Error>> {
+        let store = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
+        let _worker = Engine::builder(store.clone(), Shop::default()).saga::<delivery>().start().await?;
+        let run = Client::new(store).start(delivery("A-1".to_owned())).await?;
+        tokio::time::sleep(minutes(1)).await;
+        assert_eq!(run.published_state().await?, Some(Stage::Shipped(TrackingNumber(1))));
+        run.send(Signed).await?;
+        assert_eq!(run.outcome().await?, RunOutcome::Completed(()));
+        assert_eq!(run.published_state().await?, Some(Stage::Delivered));
         Ok(())
     }
 
     #[test]
     fn each_request_is_answered_once_under_faults() {
-        let summary = explore(|| rental(2))
-            .environment(|_| Gateway::default())
-            .output::<book>(|| 7)
-            .signal(Extend { nights: 1 })
+        let summary = explore(|| basket("A-1".to_owned()))
+            .environment(|_| Shop::default())
+            .output::<reserve>(|| ReservationId(7))
+            .signal(AddItem("lamp".to_owned()))
             .times(1)
             .check("a run that completes has answered what it received", |end| {
                 let received = end
@@ -98,6 +120,6 @@ mod tests {
                 end.state != State::Completed || received.count() == answers.count()
             })
             .prove();
-        assert!(summary.ends.contains_key("completed, there: book, book"), "{summary}");
+        assert!(summary.ends.contains_key("completed, there: reserve, ship"), "{summary}");
     }
 }

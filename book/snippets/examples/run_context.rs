@@ -1,19 +1,19 @@
 //! The context of a run, and a hook around its attempts.
 
+use book_snippets::{ApiError, Shop};
 use typed_sagas::hook::{AttemptHook, AttemptInfo, Next};
-use typed_sagas::{PlainFailure, Saga, StepCx, saga, step};
+use typed_sagas::{Saga, StepCx, StepError, saga, step};
 
-// ANCHOR: step
-#[step(read_only, idempotent)]
-pub async fn greet(cx: &StepCx) -> Result<String, PlainFailure> {
-    let user = cx.context().get("user").unwrap_or("guest");
-    Ok(format!("Hello, {user}"))
+#[step(no_undo, not_idempotent)]
+pub async fn tell_sales(cx: &StepCx<Shop>, item: &str) -> Result<(), ApiError> {
+    let user = cx.context().get("user").unwrap_or("a guest");
+    cx.env().mail.send("sales", &format!("{user} ordered a {item}")).await
 }
-// ANCHOR_END: step
 
 #[saga(version = 1, owner = "shop")]
-pub async fn welcome(cx: &mut Saga) -> Result<String, PlainFailure> {
-    Ok(greet(cx).await?.into_inner())
+pub async fn order(cx: &mut Saga, item: String) -> Result<(), StepError<ApiError>> {
+    tell_sales(cx, &item).await?;
+    Ok(())
 }
 
 // ANCHOR: hook
@@ -36,17 +36,19 @@ impl AttemptHook for Observe {
 mod tests {
     use super::*;
     use std::sync::Arc;
-    use typed_sagas::{Engine, MemoryStore, RunOutcome, simulate::explore, testing::TestCx};
+    use typed_sagas::{Engine, MemoryStore, PlainFailure, RunOutcome, simulate::explore, testing::TestCx};
 
     #[tokio::test]
     async fn a_step_reads_the_context() -> Result<(), Box<dyn std::error::Error>> {
-        let builder = Engine::builder(Arc::new(MemoryStore::new()), ()).saga::<welcome>().hook(Observe);
-        let (engine, request_id) = (builder.start().await?, "req-81f3");
+        let shop = Shop::default();
+        let builder = Engine::builder(Arc::new(MemoryStore::new()), shop.clone()).saga::<order>().hook(Observe);
+        let (engine, item) = (builder.start().await?, "lamp".to_owned());
         // ANCHOR: start
-        let run = engine.start(welcome()).key("visit-7").context("user", "anna").context("request", request_id).await?;
+        let run = engine.start(order(item)).key("order-42").context("user", "anna").await?;
         // ANCHOR_END: start
-        assert_eq!(run.outcome().await?, RunOutcome::Completed("Hello, anna".to_owned()));
-        assert_eq!(*TestCx::new(()).context("user", "ben").call(greet).run().await?, "Hello, ben");
+        assert_eq!(run.outcome().await?, RunOutcome::Completed(()));
+        TestCx::new(shop.clone()).context("user", "ben").call(|cx| tell_sales(cx, "table")).run().await?;
+        assert_eq!(shop.mock.bodies(), ["to sales: anna ordered a lamp", "to sales: ben ordered a table"]);
         Ok(())
     }
 

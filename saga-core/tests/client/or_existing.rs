@@ -39,12 +39,10 @@ fn flags<S: SagaType>(run: &Handle<S>) -> (bool, bool, bool) {
 }
 
 async fn place(client: &Client, cents: u64) -> Result<Handle<order>, ClientError> {
-    // ANCHOR: or_existing
     let run = client.start(order(cents)).key("order-42").or_existing().await?;
     if run.input_differs() {
         tracing::warn!(key = run.key(), "the order exists with other details");
     }
-    // ANCHOR_END: or_existing
     Ok(run)
 }
 

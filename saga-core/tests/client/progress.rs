@@ -65,12 +65,10 @@ pub async fn rounds(cx: &mut Saga, round: u32) -> Result<(), PlainFailure> {
 }
 
 async fn parcel_stages(client: &Client, key: &str) -> Result<Vec<Option<Stage>>, ClientError> {
-    // ANCHOR: progress
     let Some(run) = client.find::<order>(key).await? else { return Ok(Vec::new()) };
     let progress = run.progress().await?;
     let parcels = progress.children.iter().filter(|child| child.is::<shipment>());
     parcels.map(|parcel| parcel.published_state::<shipment, Stage>()).collect()
-    // ANCHOR_END: progress
 }
 
 async fn engine() -> Engine<()> {

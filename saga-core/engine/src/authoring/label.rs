@@ -153,6 +153,8 @@ zoned!([] jiff::ZonedDateTime);
 /// A saga's label with values of type `T`.
 ///
 /// `#[saga(labels(customer: String = ..))]` gives the saga a function `customer()` that returns one.
+///
+#[doc = include_str!("../docs/label.md")]
 #[derive(Debug)]
 #[doc(alias = "search_attribute")]
 pub struct Label<T> {

@@ -58,6 +58,9 @@ pub struct Reply<M> {
 /// The state is stored with the run's next commit, before the next step or wait.
 /// [`Handle::published_state`](crate::Handle::published_state) reads it from the store and needs no worker. A saga can
 /// show only one type.
+///
+/// An undo does not change the published value, so a reader should check the run's status too. A child publishes its
+/// own value. A part cannot call this function.
 #[doc(alias("show_state", "query", "set_event", "custom_status"))]
 pub fn publish_state<State: Journaled>(saga: &mut Saga, state: State) -> Wait<'_, ()> {
     match Payload::round_tripped(&state) {
@@ -69,6 +72,17 @@ pub fn publish_state<State: Journaled>(saga: &mut Saga, state: State) -> Wait<'_
 /// Waits for a request as [`signal`](crate::authoring::signal()) waits for a signal, and returns it with its [`Reply`].
 ///
 /// The compiler rejects any path on which the body continues or returns without answering.
+/// That includes an exit with `?`, so make the answer a `Result` if a step before it can fail. If you move the `Reply`
+/// into a struct or a part, the compiler loses track of it until it is bound to a variable again.
+///
+/// The caller gets [`ClientError::Unanswered`](crate::ClientError::Unanswered) in three cases:
+///
+/// - The run ends without answering, or the turn of an endless saga that has received the request does.
+/// - An operator rewinds the run, which discards the request. If the rewind discards only the answer, the body answers
+///   again, and the caller gets the new answer.
+/// - The branch that has received the request loses a race.
+///
+/// To send a request without waiting for its answer, use [`Handle::send`](crate::Handle::send).
 #[doc(alias = "update")]
 pub fn request<M: Request>(saga: &mut Saga) -> SignalWait<'_, (M, Reply<M>)> {
     let read = |request, payload| {

@@ -137,7 +137,7 @@ impl<S: SagaType> Handle<S> {
         &self.untyped.tenant
     }
 
-    /// Returns the run's idempotency key.
+    /// Returns the run key.
     pub fn key(&self) -> &str {
         &self.untyped.key
     }
@@ -198,6 +198,10 @@ impl<S: SagaType> Handle<S> {
     ///
     /// After [`CancelResult::Accepted`], the run can no longer complete.
     ///
+    /// A cancel does not abort an attempt in flight: the engine waits for the attempt to end, and then unwinds. If the
+    /// run is in review, it unwinds once the review is decided. If the run is already unwinding, or an undo is in
+    /// review, the result is [`CancelResult::AlreadyUnwinding`].
+    ///
     /// # Errors
     /// Fails if `by` or `reason` is too long.
     pub async fn cancel(&self, by: &str, reason: &str) -> Result<CancelResult, ClientError> {
@@ -221,6 +225,9 @@ impl<S: SagaType> Handle<S> {
     /// `once` is the deduplication ID: 1 to 255 bytes without control characters. A second call with the same ID and
     /// message does nothing, even after the run has ended. The ID becomes free again if the run is rewound to a point
     /// before it received the signal.
+    ///
+    /// An ID identifies a message within its run, or within all turns of an endless saga. Children and detached runs
+    /// track their IDs separately.
     ///
     /// # Errors
     /// Fails like [`Handle::send`]. It also fails with

@@ -63,14 +63,15 @@ impl<S: SagaType> StartRun<S> {
         self
     }
 
-    /// Sets the run's idempotency key. Without a key, every call creates a new run.
+    /// Sets the run key, which identifies one run of a tenant. Without it, every call creates a new run.
     ///
-    /// Starting again with the same key and input returns the existing run, even for another version of the saga. With
-    /// a different input or saga, the call fails with [`Refused::KeyTaken`]. To accept
-    /// a different input, add [`StartRun::or_existing`].
+    /// Starting again with the same key and input returns the existing run. That holds for another version of the saga
+    /// too, if both versions serialize the input identically. With a different input or saga, the call fails with
+    /// [`Refused::KeyTaken`]. To accept a different input, add [`StartRun::or_existing`].
     ///
     /// A refused or cancelled run keeps its key. Starting again then returns that run and starts nothing:
-    /// see [`Handle::was_cancelled`]. If the two calls ask for different start times, the second fails with `KeyTaken`.
+    /// see [`Handle::was_cancelled`]. If the run was cancelled and the new call asks for another start time, the call
+    /// fails with `KeyTaken` instead. To reschedule a run, cancel it and start another under a new key.
     ///
     /// Under `Defaults::V1`, the key stays taken after its run is purged or archived: see
     /// [`KeyPolicy`](start_keys::KeyPolicy).
@@ -82,13 +83,28 @@ impl<S: SagaType> StartRun<S> {
 
     /// Returns the key's existing run even if its input or start time differs, instead of failing.
     ///
-    /// Use it if a repeated request can have another input, for example one that contains the time of the request. The
-    /// existing run is not changed. [`Handle::is_new`], [`Handle::input_differs`], [`Handle::start_time_differs`] and
-    /// [`Handle::was_cancelled`] report what happened.
+    /// Use it if a repeated request can have another input, for example one that contains the time of the request, or
+    /// one whose type a deploy has changed. The existing run is not changed. [`Handle::is_new`],
+    /// [`Handle::input_differs`], [`Handle::start_time_differs`] and [`Handle::was_cancelled`] report what happened.
     ///
     /// The run may have another [version](Handle::version) than `S`. The start still fails if the key belongs to
     /// another saga, and with [`ClientError::KeyRequired`] if it has no key. It cannot return a purged run: see
     /// [`StartRun::key`].
+    ///
+    /// # In a transaction
+    ///
+    /// The option also works for a start inside your transaction. On PostgreSQL, a concurrent start can take the key
+    /// without your transaction seeing it. Your commit then fails with a serialization failure. Retry the transaction
+    /// to get that run.
+    ///
+    /// A start inside a transaction does not read the blob store. If the existing run's input is stored there, the
+    /// inputs cannot be compared. `input_differs` is then true, and a start without `or_existing` fails.
+    ///
+    /// # From SQL
+    ///
+    /// The PostgreSQL function `saga_start` has no such option. It returns the existing run if the input is the same,
+    /// in any version. With another input or saga it raises `23505`, which aborts the transaction. To accept any input,
+    /// call it only if `saga.saga_find(tenant, key)` returns no row, and use a savepoint to survive a concurrent start.
     pub fn or_existing(mut self) -> Self {
         self.or_existing = true;
         self
@@ -104,12 +120,16 @@ impl<S: SagaType> StartRun<S> {
 
     /// Adds a value to the run's context, such as the user or the request ID: `.context("user", "anna")`.
     ///
-    /// Steps, checks and undos read it with [`StepCx::context`](crate::authoring::StepCx::context). The runs that this one
-    /// starts, its later turns and its restarts inherit it.
+    /// Steps, checks and undos read it with [`StepCx::context`](crate::authoring::StepCx::context). Children, detached
+    /// runs, `after_undo` runs, later turns and restarts inherit it. The runs that a schedule or SQL starts have none.
+    /// In tests, `TestCx` and `explore(..)` have a method of the same name.
     ///
     /// The context is not part of the input. A repeated start with another context finds the run, which keeps the first.
     ///
-    /// It is stored like a payload, so a codec encodes it. But it is also a field of the run's span, so keep secrets out.
+    /// It is stored like a payload: a codec encodes it, an export contains it, and it is removed with its run.
+    /// Operators who may read payloads see it, whatever the saga redacts. It is also a field of the run's span, and so
+    /// appears in your logs. Keep secrets out of it. To search by a value, use a
+    /// [`Label`](crate::authoring::Label) instead.
     ///
     /// The start fails with [`Refused::Rejected`] unless the context has at most 16 values, each of at most 255 bytes
     /// without control characters. A name has 1 to 64 ASCII letters, digits, `_`, `-` or `.`.
@@ -122,6 +142,8 @@ impl<S: SagaType> StartRun<S> {
     ///
     /// Until then, the run stores its signals and can be cancelled. The saga's `deadline` counts from the end of the
     /// delay. The delay is capped at 36,500 days.
+    ///
+    /// Starting the run again with the same [key](StartRun::key) does not change its start time.
     pub fn after(mut self, delay: Duration) -> Self {
         self.options.delay = Some(Delay::After(delay));
         self
