@@ -23,7 +23,8 @@
 //!
 //! # The generated items
 //!
-//! They have the visibility of the saga. A saga without `state` gets none of them.
+//! They have the visibility of the saga. A saga without `state` gets none of them. The attribute changes neither the
+//! journal nor the saga's fingerprint.
 //!
 //! | item | contents |
 //! | --- | --- |
@@ -49,6 +50,12 @@
 //! `hotel::book` and `flight::book`, import one under another name. Calls at which a run does not stay, such as `now`,
 //! `undo` and `start_detached`, have no variant.
 //!
+//! All calls of one step share a variant, even in a loop. A part or a child has one variant for all its steps, so a
+//! library can add a step without breaking your `match`.
+//!
+//! The console shows the same names in its diagram. The saga's own rustdoc has a table of the transitions, and links to
+//! `TripStateEffects`.
+//!
 //! In JSON, a state is an object with its name under `state`. An end also has `output`, `error`, `reason`, or `by` and
 //! `left`. To show a customer none of those, serialize its `kind()`.
 //!
@@ -61,8 +68,9 @@
 //!    does not count, and neither does a child's review.
 //! 3. A run that undoes all its effects is `Unwinding`.
 //! 4. A child whose body has returned is `Completed`. Its parent can still undo it.
-//! 5. Any other run is at its open step, wait or child. If branches have several, the first variant counts.
-//! 6. Without an open call, it is at the one that ended last, or else `Starting`.
+//! 5. Any other run is at its open step, wait or child. If branches have several, the one that comes first in the
+//!    source counts.
+//! 6. Without an open call, as in a pause, it is at the one that ended last, or else `Starting`.
 //!
 //! A call is matched by its name in the journal, so a run of another version has the variants that both versions share.
 //! If the body and a part make the same call, the run's path tells them apart, as it does in the console's diagram. If
@@ -76,6 +84,9 @@
 //!   has none, and neither has a part or a child that contains one.
 //!
 //! [`Handle`](crate::Handle) can still send any of the saga's signals, and request a cancel, in any state.
+//!
+//! Suppose that a program has sent a signal with [`Handle::send`](crate::Handle::send), and no worker has read it yet.
+//! [`At::cancel`] still succeeds then. [`At::send`] returns only when a worker has decided which signal is first.
 //!
 //! After a restore from a backup, a run may not yet be back in the state in which it had received a signal. Repeat that
 //! signal with [`Handle::send`](crate::Handle::send), or repeat the request until the handle accepts it.

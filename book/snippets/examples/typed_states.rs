@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use typed_sagas::prelude::*;
+use typed_sagas::{Page, RunQuery};
 
 #[step(compensable(undo = release_seat), idempotent)]
 pub async fn reserve_seat(_cx: &StepCx) -> Result<u32, PlainFailure> {
@@ -57,8 +58,6 @@ pub async fn decide(run: &Handle<trip>, is_approved: bool) -> Result<(), ClientE
 
 pub async fn to_approve(client: &Client) -> Result<Vec<String>, ClientError> {
     // ANCHOR: list
-    use typed_sagas::{Page, RunQuery};
-
     let waiting = client.runs_in_state(TripStateKind::WaitForApproval, RunQuery::default(), Page::first(50)).await?;
     // ANCHOR_END: list
     Ok(waiting.into_iter().map(|row| row.key).collect())
