@@ -1,6 +1,6 @@
-//! An editor answers a run through a form. An operator starts a run and sends it a signal.
+//! A support agent answers a run through a form. An operator starts a run and sends it a signal.
 
-use book_snippets::{Gateway, GatewayError, operator, settings, wait_for_state};
+use book_snippets::{ApiError, PaymentId, Shop, operator, settings, wait_for_state};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
@@ -15,8 +15,8 @@ use typed_sagas::{
 };
 
 #[step(irreversible, idempotent(key))]
-pub async fn publish(cx: &StepCx<Gateway>, _title: &str) -> Result<u64, GatewayError> {
-    cx.env().apply("publish", cx.key()).await
+pub async fn refund(cx: &StepCx<Shop>, payment: &PaymentId) -> Result<(), ApiError> {
+    cx.env().payments.refund(cx.key(), payment).await
 }
 
 #[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize)]
@@ -26,62 +26,62 @@ pub enum Refusal {
     #[error("nobody decided in time")]
     Expired,
     #[error(transparent)]
-    Gateway(#[from] StepError<GatewayError>),
+    Step(#[from] StepError<ApiError>),
 }
 
-// ANCHOR: saga
-/// May this text be published?
+// ANCHOR: signal
+/// May this order be refunded?
 #[derive(Serialize, Deserialize, Signal)]
-#[signal(ask = "editors", remind = "1d")]
+#[signal(ask = "support", remind = "1d")]
 pub enum Verdict {
-    /// Publish it as it is.
+    /// Refund the full price.
     Approve,
-    /// Return it to the author.
+    /// Keep the money.
     Reject {
-        /// The explanation for the author.
+        /// The explanation for the customer.
         reason: String,
     },
 }
+// ANCHOR_END: signal
 
-#[saga(version = 1, owner = "platform")]
-pub async fn article(cx: &mut Saga, title: String) -> Result<u64, Refusal> {
+#[saga(version = 1, owner = "shop")]
+pub async fn complaint(cx: &mut Saga, payment: PaymentId) -> Result<(), Refusal> {
     match signal::<Verdict>(cx).within(days(3)).await {
-        Some(Verdict::Approve) => Ok(publish(cx, &title).await?.into_inner()),
+        Some(Verdict::Approve) => {
+            refund(cx, &payment).await?;
+            Ok(())
+        }
         Some(Verdict::Reject { reason }) => Err(Refusal::Rejected(reason)),
         None => Err(Refusal::Expired),
     }
 }
-// ANCHOR_END: saga
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let (store, gateway) = (Arc::new(MemoryStore::new()), Gateway::default());
-    let engine = Engine::builder(store.clone(), gateway.clone()).saga::<article>().settings(settings()).start().await?;
+    let (store, shop) = (Arc::new(MemoryStore::new()), Shop::default());
+    let engine = Engine::builder(store.clone(), shop.clone()).saga::<complaint>().settings(settings()).start().await?;
     let anna = operator(&store, "anna", Role::Operator);
-    let run = engine.start(article("On dunes".to_owned())).await?;
+    let run = engine.start(complaint(PaymentId(7))).await?;
     wait_for_state(&run, State::Waiting).await?;
 
-    // ANCHOR: answer
     let review = anna.reviews(ReviewFilter::default(), Page::first(10)).await?.pop().ok_or("no review is open")?;
-    assert_eq!((review.reason, review.owner.as_str()), (Reason::AnswerWanted, "editors"));
+    assert_eq!((review.reason, review.owner.as_str()), (Reason::AnswerWanted, "support"));
 
     let form = anna.answer_form(review.run, review.review).await?.ok_or("the review has no form")?;
-    assert_eq!(form.about, "May this text be published?");
-    let field = |path: &str| Some(if path == "Reject.reason" { "too long" } else { "reject" }.to_owned());
+    assert_eq!(form.about, "May this order be refunded?");
+    let field = |path: &str| Some(if path == "Reject.reason" { "worn" } else { "reject" }.to_owned());
     let value = form.fill(field).map_err(|errors| format!("{errors:?}"))?;
-    assert_eq!(value, r#"{"Reject":{"reason":"too long"}}"#);
+    assert_eq!(value, r#"{"Reject":{"reason":"worn"}}"#);
 
-    assert!(anna.answer(review.run, review.review, &value, "read it twice").await?.is_accepted());
-    assert_eq!(run.outcome().await?, RunOutcome::Refused(Refusal::Rejected("too long".to_owned())));
-    // ANCHOR_END: answer
+    assert!(anna.answer(review.run, review.review, &value, "saw the photos").await?.is_accepted());
+    assert_eq!(run.outcome().await?, RunOutcome::Refused(Refusal::Rejected("worn".to_owned())));
 
-    // ANCHOR: send
-    let start = NewStart::new("article", r#"{"title": "On tides"}"#);
+    let start = NewStart::new("complaint", r#"{"payment": 8}"#);
     let id = anna.start(&start, "submitted by email").await?.map_err(|refused| refused.to_string())?;
     assert!(matches!(anna.send(id, "Verdict", r#""Maybe""#, "unsure").await?, Answer::Refused { .. }));
     assert!(anna.send(id, "Verdict", r#""Approve""#, "agreed by telephone").await?.is_accepted());
-    // ANCHOR_END: send
-    assert_eq!(engine.run::<article>(id).await?.outcome().await?, RunOutcome::Completed(1));
+    assert_eq!(engine.run::<complaint>(id).await?.outcome().await?, RunOutcome::Completed(()));
+    assert_eq!(shop.mock.bodies(), ["payment 8"]);
     assert!(anna.reviews(ReviewFilter::default(), Page::first(10)).await?.is_empty());
     Ok(())
 }

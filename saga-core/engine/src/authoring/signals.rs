@@ -9,6 +9,8 @@ use std::time::Duration;
 /// A message that a saga can wait for.
 ///
 /// Implement it with `#[derive(Signal)]`. Add `#[signal(name = "..")]` to override the name.
+///
+#[doc = include_str!("../docs/asking_a_person.md")]
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a signal",
     label = "add `#[derive(typed_sagas::Signal)]` to it, with serde's Serialize and Deserialize"

@@ -56,6 +56,8 @@ pub(super) fn ask<'a, T: Send + 'a>(
 ///
 /// Signals are stored when they arrive. The run receives each one once and in order, including those that arrived
 /// before the wait started.
+///
+#[doc = include_str!("../docs/signal.md")]
 #[doc(alias("external_event", "awakeable", "recv"))]
 pub fn signal<M: Signal>(saga: &mut Saga) -> SignalWait<'_, M> {
     SignalWait { saga, name: M::NAME, matching: None, read: received::<M>, reads: signal_reader::<M>() }
@@ -190,6 +192,8 @@ fn sleep_for(saga: &mut Saga, limit: Limit) -> Wait<'_, ()> {
 ///     child(cx, stay(7)).await
 /// }
 /// ```
+///
+#[doc = include_str!("../docs/child.md")]
 #[doc(alias("child_workflow", "sub_orchestration"))]
 pub fn child<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, Result<S::Output, StepError<S::Error>>> {
     let name = S::DEFINITION.name;
@@ -243,9 +247,11 @@ pub fn undo<S: Step>(saga: &mut Saga, made: Done<S>) -> Wait<'_, Result<(), Step
 ///
 /// - The call never returns.
 /// - Each turn is a separate run with an empty journal and a new deadline. The commit that ends this turn passes the
-///   key and the unread signals to the next turn.
+///   run key and the unread signals to the next turn.
 /// - A later turn cannot undo this turn. The compiler therefore rejects the call while an effect could still be undone,
 ///   unless the saga lists that effect's step in `keeps(..)`.
+///
+#[doc = include_str!("../docs/continue_as_new.md")]
 #[doc(alias = "again")]
 pub fn continue_as_new<S: SagaType>(saga: &mut Saga, next: Start<S>) -> Wait<'_, Result<S::Output, S::Error>> {
     match readable_inputs(saga, next) {
@@ -257,6 +263,8 @@ pub fn continue_as_new<S: SagaType>(saga: &mut Saga, next: Start<S>) -> Wait<'_,
 /// Starts an independent run of another saga, and returns its ID: `start_detached(cx, warranty(order)).await`.
 ///
 /// - The run starts exactly once, in the commit that records the call.
+/// - Its run key is `<run>:<call>:<saga>`, from the ID of this run and the number of this call. The operator tools link
+///   the two runs.
 /// - It is not undone with this saga, and may outlive it.
 /// - The call cannot fail, so it may follow the pivot.
 pub fn start_detached<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, RunId> {
