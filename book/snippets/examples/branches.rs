@@ -1,44 +1,53 @@
 //! Concurrent branches with `join!` and `all!`.
 
-use book_snippets::{Act, Gateway, GatewayError, settings};
+use book_snippets::{Act, ApiError, PaymentId, ReservationId, Shop, TrackingNumber, settings};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
-use typed_sagas::{
-    Engine, RunOutcome, Saga, Signal, StepCx, StepError, StepOutput, UndoCx, all, join, saga, signal, step,
-    store::MemoryStore, time::days,
-};
+use typed_sagas::prelude::*;
 
-#[step(compensable(undo = cancel_flight), idempotent(key))]
-pub async fn book_flight(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("flight", cx.key()).await
+#[step(compensable(undo = release), idempotent(key))]
+pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), item).await
 }
 
-pub async fn cancel_flight(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("cancel flight", cx.effect_key()).await
+pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
 }
 
-#[step(compensable(undo = cancel_night), idempotent(key))]
-pub async fn book_night(cx: &StepCx<Gateway>, _night: u32) -> Result<u64, GatewayError> {
-    cx.env().apply("night", cx.key()).await
+#[step(compensable(undo = cancel_payment), idempotent(key))]
+pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
+    cx.env().payments.charge(cx.key(), order, cents).await
 }
 
-pub async fn cancel_night(cx: &UndoCx<Gateway>, _night: u32, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("cancel night", cx.effect_key()).await
+pub async fn cancel_payment(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().payments.cancel_payment(cx.effect_key()).await
 }
 
-// ANCHOR: saga
-#[saga(version = 1, owner = "travel")]
-pub async fn tour(cx: &mut Saga, nights: Vec<u32>) -> Result<usize, StepError<GatewayError>> {
-    let (_flight, hotel) = join!(cx, { Ok(book_flight(cx).await?.into_inner()) }, {
-        all!(cx, night in nights, at most 3 => { Ok(book_night(cx, night).await?.into_inner()) }).await
-    },)
-    .await?;
-    Ok(hotel.len())
+#[step(compensable(undo = cancel_label), idempotent(key))]
+pub async fn buy_label(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.buy_label(cx.key(), order).await
 }
-// ANCHOR_END: saga
 
-// ANCHOR: votes
+pub async fn cancel_label(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().carrier.cancel_label(cx.effect_key()).await
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn order(
+    cx: &mut Saga,
+    id: String,
+    items: Vec<String>,
+    cents: u64,
+) -> Result<(Vec<ReservationId>, PaymentId, TrackingNumber), StepError<ApiError>> {
+    // ANCHOR: branches
+    let (payment, label) =
+        join!(cx, { Ok(*charge(cx, &id, cents).await?) }, { Ok(*buy_label(cx, &id).await?) }).await?;
+    let reservations = all!(cx, item in items, at most 3 => { Ok(*reserve(cx, &item).await?) }).await?;
+    // ANCHOR_END: branches
+    Ok((reservations, payment, label))
+}
+
 #[derive(Debug, Serialize, Deserialize, Signal)]
 #[signal(matching = voter)]
 pub struct Vote {
@@ -47,29 +56,30 @@ pub struct Vote {
 }
 
 /// Each branch receives its own voter's vote, in any order of arrival.
-#[saga(version = 1, owner = "travel")]
-pub async fn agreed(cx: &mut Saga, guide: String, driver: String) -> Result<bool, StepError<GatewayError>> {
-    let (guide, driver) = join!(cx, { Ok(signal::<Vote>(cx).matching(&guide).within(days(2)).await) }, {
-        Ok(signal::<Vote>(cx).matching(&driver).within(days(2)).await)
+#[saga(version = 1, owner = "shop")]
+pub async fn agreed(cx: &mut Saga, buyer: String, seller: String) -> Result<bool, StepError<ApiError>> {
+    let (buyer, seller) = join!(cx, { Ok(signal::<Vote>(cx).matching(&buyer).within(days(2)).await) }, {
+        Ok(signal::<Vote>(cx).matching(&seller).within(days(2)).await)
     },)
     .await?;
-    Ok([guide, driver].into_iter().all(|vote| vote.is_some_and(|vote| vote.agrees)))
+    Ok([buyer, seller].into_iter().all(|vote| vote.is_some_and(|vote| vote.agrees)))
 }
-// ANCHOR_END: votes
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let gateway = Gateway::default();
-    let engine = Engine::builder(Arc::new(MemoryStore::new()), gateway.clone());
-    let engine = engine.saga::<tour>().saga::<agreed>().settings(settings()).start().await?;
-    let run = engine.start(tour(vec![1, 2])).await?;
-    assert_eq!(run.outcome().await?, RunOutcome::Completed(2));
-    assert_eq!(gateway.effects(), ["flight", "night", "night"]);
+    let shop = Shop::default();
+    let engine = Engine::builder(Arc::new(MemoryStore::new()), shop.clone());
+    let engine = engine.saga::<order>().saga::<agreed>().settings(settings()).start().await?;
+    let items = || vec!["lamp".to_owned(), "table".to_owned()];
+    let run = engine.start(order("A-1".to_owned(), items(), 900)).await?;
+    assert!(matches!(run.outcome().await?, RunOutcome::Completed((reservations, ..)) if reservations.len() == 2));
+    assert_eq!(shop.mock.effects(), ["charge", "buy_label", "reserve", "reserve"]);
 
-    gateway.script("flight", &[Act::Refuse]);
-    let run = engine.start(tour(vec![1, 2])).await?;
+    shop.mock.script("charge", &[Act::Refuse]);
+    let run = engine.start(order("A-2".to_owned(), items(), 900)).await?;
     assert!(matches!(run.outcome().await?, RunOutcome::Refused(_)));
-    assert_eq!(gateway.effects(), ["flight", "night", "night"]); // the second run left nothing behind
+    assert_eq!(shop.mock.effects(), ["charge", "buy_label", "reserve", "reserve"]); // the second run left nothing behind
+    assert_eq!(shop.mock.sent().last(), Some(&"cancel_label"));
 
     let run = engine.start(agreed("anna".to_owned(), "boris".to_owned())).await?;
     for (voter, agrees) in [("boris", true), ("carla", false), ("anna", true)] {

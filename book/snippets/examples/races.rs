@@ -1,11 +1,10 @@
 //! Races: an invoice that is paid by card or by transfer, and an approval that one rejection ends.
 
-use book_snippets::{Gateway, GatewayError};
+use book_snippets::{ApiError, PaymentId, Shop};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{Saga, Signal, StepCx, StepError, StepOutput, UndoCx, all, first, saga, signal, sleep, step};
+use typed_sagas::{Saga, Signal, StepCx, StepError, UndoCx, all, first, saga, signal, sleep, step};
 
-// ANCHOR: saga
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Transfer;
 
@@ -22,40 +21,37 @@ pub enum Refusal {
     #[error("{0} said no")]
     Rejected(String),
     #[error(transparent)]
-    Step(#[from] StepError<GatewayError>),
+    Step(#[from] StepError<ApiError>),
 }
 
+// ANCHOR: saga
 #[saga(version = 1, owner = "billing")]
-pub async fn invoice(cx: &mut Saga, cents: u64) -> Result<Paid, Refusal> {
+pub async fn invoice(cx: &mut Saga, order: String, cents: u64) -> Result<Paid, Refusal> {
     first!(
         cx,
         {
-            // Retries a declined card daily. Propagating the error with `?` would end the race.
-            while charge_card(cx, cents).await.is_err() {
+            // With `?`, a declined card would end the race.
+            while charge_card(cx, &order, cents).await.is_err() {
                 sleep(cx, days(1)).await;
             }
             Ok(Paid::ByCard)
         },
         {
-            signal::<Transfer>(cx).forever().await;
+            signal::<Transfer>(cx).within(days(3)).await.ok_or(Refusal::Expired)?;
             Ok(Paid::ByTransfer)
-        },
-        {
-            sleep(cx, days(3)).await;
-            Err(Refusal::Expired)
         },
     )
     .await
 }
 // ANCHOR_END: saga
 
-#[step(compensable(undo = refund), idempotent(key))]
-pub async fn charge_card(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
-    cx.env().apply("charge", cx.key()).await
+#[step(compensable(undo = cancel_payment), idempotent(key))]
+pub async fn charge_card(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
+    cx.env().payments.charge(cx.key(), order, cents).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charged: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("refund", cx.effect_key()).await
+pub async fn cancel_payment(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().payments.cancel_payment(cx.effect_key()).await
 }
 
 // ANCHOR: votes
@@ -88,17 +84,20 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn the_losing_branches_are_undone() -> Result<(), Box<dyn std::error::Error>> {
-        let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
-        let engine = Engine::builder(store, gateway.clone()).saga::<invoice>().saga::<approval>().start().await?;
-        gateway.script("charge", &[Act::Hang]); // the card is charged, and the reply never comes
-        let run = engine.start(invoice(900)).await?;
+        let (store, shop) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Shop::default());
+        let engine = Engine::builder(store, shop.clone()).saga::<invoice>().saga::<approval>().start().await?;
+        shop.mock.script("charge", &[Act::Hang]); // the card is charged, and the reply never comes
+        let run = engine.start(invoice("A-1".to_owned(), 900)).await?;
         tokio::time::sleep(seconds(1)).await;
         run.send(Transfer).await?;
         assert_eq!(run.outcome().await?, RunOutcome::Completed(Paid::ByTransfer));
-        assert_eq!(gateway.sent(), ["charge", "refund"]);
+        assert_eq!(shop.mock.sent(), ["charge", "cancel_payment"]);
 
-        gateway.script("charge", &[Act::Refuse; 9]);
-        assert_eq!(engine.start(invoice(900)).await?.outcome().await?, RunOutcome::Refused(Refusal::Expired));
+        shop.mock.script("charge", &[Act::Refuse; 9]);
+        assert_eq!(
+            engine.start(invoice("A-1".to_owned(), 900)).await?.outcome().await?,
+            RunOutcome::Refused(Refusal::Expired)
+        );
 
         let run = engine.start(approval(vec!["anna".to_owned(), "ben".to_owned()])).await?;
         run.send(Vote { by: "ben".to_owned(), agrees: false }).await?;
@@ -108,9 +107,9 @@ mod tests {
 
     #[test]
     fn no_fault_makes_the_customer_pay_twice() {
-        let summary = explore(|| invoice(900))
-            .environment(|_| Gateway::default())
-            .output::<charge_card>(|| 7)
+        let summary = explore(|| invoice("A-1".to_owned(), 900))
+            .environment(|_| Shop::default())
+            .output::<charge_card>(|| PaymentId(7))
             .signal(Transfer)
             .times(1)
             .check("the card is charged if and only if the card won", |end| {

@@ -14,10 +14,18 @@ use std::task::{Context, Poll, Waker};
 ///
 /// Each branch is a block that evaluates to a `Result` with the saga's error type. `?` and `return` leave the block,
 /// not the saga. Every started branch runs to completion even if another one fails, so no effect is left half done. The
-/// result is `Ok` with all outputs, or the first `Err` in source order.
+/// result is `Ok` with all outputs, or the first `Err` in source order, which is the same in every replay. Each call
+/// also keeps its number and its idempotency key in every replay.
 ///
 /// Branches are unordered: one branch cannot use evidence from another. If one branch has the pivot, the steps of all
-/// other branches count as steps after the pivot.
+/// other branches count as steps after the pivot. That also holds if the pivot is a child with an irreversible step.
+/// The other branches must then handle their errors or use `retriable` steps, and cannot call `undo`.
+///
+/// Branches cannot change the same variable, such as a counter or a `Vec`. Return a value from each branch, and combine
+/// the values afterwards. To show progress meanwhile, make each branch a child that publishes its own state.
+///
+/// A review in one branch stops the whole run. Reviews, cancels and the deadline take effect only when no branch has an
+/// attempt in flight.
 ///
 /// For a collection, use [`all!`](crate::all). The macro works only inside `#[saga]` and `#[part]`.
 ///
@@ -55,10 +63,16 @@ macro_rules! join {
 /// failed. The macro works only inside `#[saga]` and `#[part]`.
 ///
 /// Without `at most`, all branches start at once. Under `Defaults::V1`, the run still has at most 128 requests of one
-/// step in flight, and queues the others. A larger `at most`, or a `limit` on the step, replaces that number.
+/// step in flight, and sends the others as those end. Branches that wait for a signal, a timer or a child do not
+/// count. A larger `at most` raises that number for the rest of the run. A step with a `limit` follows only its limit.
+///
+/// The macro raises the limit on the length of the run's journal in proportion to its items: see
+/// "Limits and defaults" in the book. If it has too many items, a review opens before the first one starts. Split such
+/// a collection across children.
 ///
 /// With `fail fast` before the `=>`, the first `Err` to occur becomes the result. The other branches then lose, as in
-/// [`first!`](crate::first): their waits end and their steps are undone.
+/// [`first!`](crate::first): their waits end and their steps are undone. Branches that have already
+/// finished lose too. To limit concurrency as well, write `at most 4, fail fast`.
 ///
 /// ```
 /// # use saga_core::{PlainFailure, Saga, StepCx, all, saga, step};

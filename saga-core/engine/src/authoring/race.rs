@@ -12,13 +12,8 @@ use std::sync::Arc;
 
 /// Runs two to eight branches concurrently, and returns the result of the first to finish, whether `Ok` or `Err`.
 ///
-/// The blocks are written as in [`join!`](crate::join), and must all have the same type. The other branches lose:
-///
-/// - Their waits end and consume no further signals.
-/// - The engine waits for the outcomes of their steps and children, and undoes them in reverse order. Only then does
-///   the body continue.
-/// - The compiler therefore rejects a branch with a step that cannot be undone. The exception is a `no_undo` step
-///   without a check.
+/// The blocks are written as in [`join!`](crate::join), and must all have the same type. The winner's effects stay,
+/// even if it returns `Err`. The other branches lose, and are undone before the body continues.
 ///
 /// `first!(cx, item in items => { .. })` runs one branch per item, and returns `Ok(None)` if there are no items. The
 /// macro works only inside `#[saga]` and `#[part]`.
@@ -36,6 +31,37 @@ use std::sync::Arc;
 ///     .await
 /// }
 /// ```
+///
+/// # The winner
+///
+/// The winner is decided by when events happened, not by when a worker sees them. Above, a payment on day two beats the
+/// timeout on day three, even if no worker ran for a week. A person's answer counts from when it was given.
+///
+/// # The losers
+///
+/// | a losing branch has | the engine |
+/// | --- | --- |
+/// | a wait | ends the wait. A later wait can still receive the signal |
+/// | a signal that it has received | does not return it to the inbox, so no other wait receives it |
+/// | an unsent step | does not send it |
+/// | a step in flight | sets `cx.is_cancelled()`, waits for the outcome, and retries only a request that the service reports as in progress |
+/// | a step in doubt | resolves the doubt as in an unwind |
+/// | completed steps and children | undoes them in reverse order, except `no_undo` steps |
+///
+/// # Rules for a branch that can lose
+///
+/// A losing branch is undone, so the compiler rejects anything that would outlast the undo:
+///
+/// - an irreversible step, a `verifiable` step without an undo, or `start_detached`, even in a child or its
+///   descendants;
+/// - consuming evidence or a `Reply` from outside the branch;
+/// - assigning to an outer variable, if the branch calls a step;
+/// - `answer_request` or `publish_state` after a compensable step.
+///
+/// A `no_undo` step is allowed, unless it has a check or declares `unknown = review`.
+///
+/// Suppose that a step after the race declares `requires(screen)`. A call of `screen` inside the race satisfies that
+/// only if every branch completes it, because any branch may win.
 #[macro_export]
 #[doc(alias("select", "race"))]
 macro_rules! first {
