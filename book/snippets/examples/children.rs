@@ -1,66 +1,64 @@
 //! A child saga that is undone together with its parent.
 
-use book_snippets::{Act, Gateway, GatewayError, settings};
+use book_snippets::{Act, ApiError, PaymentId, ReservationId, Shop, settings};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
-use typed_sagas::{
-    Engine, RunOutcome, Saga, StepCx, StepError, StepOutput, UndoCx, child, saga, step, store::MemoryStore,
-};
+use typed_sagas::prelude::*;
 
-#[step(compensable(undo = refund), idempotent(key))]
-pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
-    cx.env().apply("charge", cx.key()).await
+#[step(compensable(undo = cancel_payment), idempotent(key))]
+pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
+    cx.env().payments.charge(cx.key(), order, cents).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("refund", cx.effect_key()).await
+pub async fn cancel_payment(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().payments.cancel_payment(cx.effect_key()).await
 }
 
-#[step(compensable(undo = cancel_flight), idempotent(key))]
-pub async fn book_flight(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("flight", cx.key()).await
+#[step(compensable(undo = release), idempotent(key))]
+pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), item).await
 }
 
-pub async fn cancel_flight(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("cancel flight", cx.effect_key()).await
+pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
+}
+
+#[derive(Debug, thiserror::Error, Serialize, Deserialize)]
+pub enum OrderError {
+    #[error("the stock: {0}")]
+    Stock(#[from] StepError<ApiError>),
+    #[error("the payment: {0}")]
+    Payment(#[from] StepError<StepError<ApiError>>),
 }
 
 // ANCHOR: sagas
 #[saga(version = 1, owner = "accounting")]
-pub async fn payment(cx: &mut Saga, cents: u64) -> Result<u64, StepError<GatewayError>> {
-    Ok(charge(cx, cents).await?.into_inner())
+pub async fn payment(cx: &mut Saga, order: String, cents: u64) -> Result<PaymentId, StepError<ApiError>> {
+    Ok(charge(cx, &order, cents).await?.into_inner())
 }
 
-#[derive(Debug, thiserror::Error, Serialize, Deserialize)]
-pub enum TripError {
-    #[error("the flight: {0}")]
-    Flight(#[from] StepError<GatewayError>),
-    #[error("the payment: {0}")]
-    Payment(#[from] StepError<StepError<GatewayError>>),
-}
-
-#[saga(version = 1, owner = "travel")]
-pub async fn trip(cx: &mut Saga, cents: u64) -> Result<u64, TripError> {
-    let receipt = child(cx, payment(cents)).await?;
-    book_flight(cx).await?;
+#[saga(version = 1, owner = "shop")]
+pub async fn order(cx: &mut Saga, id: String, item: String, cents: u64) -> Result<PaymentId, OrderError> {
+    let receipt = child(cx, payment(id, cents)).await?;
+    reserve(cx, &item).await?; // if this fails, the child is undone
     Ok(receipt)
 }
 // ANCHOR_END: sagas
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let gateway = Gateway::default();
-    let engine = Engine::builder(Arc::new(MemoryStore::new()), gateway.clone());
-    let engine = engine.saga::<trip>().saga::<payment>().settings(settings()).start().await?;
-    let run = engine.start(trip(9_900)).await?;
+    let shop = Shop::default();
+    let engine = Engine::builder(Arc::new(MemoryStore::new()), shop.clone());
+    let engine = engine.saga_with_children::<order>().settings(settings()).start().await?;
+    let run = engine.start(order("A-1".to_owned(), "lamp".to_owned(), 9_900)).await?;
     assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
-    assert_eq!(gateway.effects().len(), 2);
+    assert_eq!(shop.mock.effects().len(), 2);
 
-    gateway.script("flight", &[Act::Refuse]);
-    let run = engine.start(trip(9_900)).await?;
-    assert!(matches!(run.outcome().await?, RunOutcome::Refused(TripError::Flight(_))));
-    assert_eq!(gateway.effects().len(), 2); // the second run's charge was refunded
+    shop.mock.script("reserve", &[Act::Refuse]);
+    let run = engine.start(order("A-1".to_owned(), "lamp".to_owned(), 9_900)).await?;
+    assert!(matches!(run.outcome().await?, RunOutcome::Refused(OrderError::Stock(_))));
+    assert_eq!(shop.mock.effects().len(), 2); // the second run's charge was cancelled
 
     let paid = engine.find::<payment>(&format!("{}:0:payment", run.id())).await?;
     let paid = paid.ok_or("the child has no run")?.outcome().await?;

@@ -1,77 +1,79 @@
-//! Detached runs: an apology after an undo, and a reminder that outlives its booking.
+//! Detached runs: an apology after an undo, and a survey that outlives its order.
 
-use book_snippets::{Gateway, GatewayError};
-use typed_sagas::{
-    Done, Saga, StepCx, StepError, StepOutput, Timestamp, UndoCx, UndoReason, saga, sleep_until, start_detached, step,
-};
+use book_snippets::{ApiError, ReservationId, Shop, TrackingNumber};
+use typed_sagas::prelude::*;
+use typed_sagas::{UndoReason, start_detached};
 
 // ANCHOR: sagas
-#[saga(version = 1, owner = "travel", after_undo = |reason| apology(traveller, reason))]
-pub async fn booking(cx: &mut Saga, traveller: String, departure: Timestamp) -> Result<u64, StepError<GatewayError>> {
-    let seat = reserve_seat(cx).await?;
-    let ticket = issue_ticket(cx, seat).await?;
-    start_detached(cx, reminder(traveller, departure)).await;
-    Ok(*ticket)
+#[saga(version = 1, owner = "shop", after_undo = |reason| apology(email, reason))]
+pub async fn order(cx: &mut Saga, id: String, email: String) -> Result<TrackingNumber, StepError<ApiError>> {
+    reserve(cx, "lamp").await?;
+    // ANCHOR: detached
+    let parcel = ship(cx, &id).await?;
+    start_detached(cx, survey(email)).await; // sleeps for a week, then sends an email
+    // ANCHOR_END: detached
+    Ok(*parcel)
 }
 
-#[saga(version = 1, owner = "travel")]
-pub async fn reminder(cx: &mut Saga, traveller: String, departure: Timestamp) -> Result<(), StepError<GatewayError>> {
-    sleep_until(cx, departure).await;
-    notify(cx, &traveller, "Your train leaves.").await?;
-    Ok(())
-}
-
-#[saga(version = 1, owner = "travel")]
-pub async fn apology(cx: &mut Saga, traveller: String, reason: UndoReason) -> Result<(), StepError<GatewayError>> {
-    let message = match reason {
-        UndoReason::Cancelled { .. } => "Your booking is cancelled.",
-        _ => "We could not book your trip.",
+#[saga(version = 1, owner = "shop")]
+pub async fn apology(cx: &mut Saga, email: String, reason: UndoReason) -> Result<(), StepError<ApiError>> {
+    let text = match reason {
+        UndoReason::Cancelled { .. } => "Your order is cancelled.",
+        _ => "We could not fulfil your order.",
     };
-    notify(cx, &traveller, message).await?;
+    notify(cx, &email, text).await?;
     Ok(())
 }
 // ANCHOR_END: sagas
 
-// ANCHOR: error
-#[saga(version = 1, owner = "travel", after_undo = |_reason, error| explanation(traveller, error))]
-pub async fn upgrade(cx: &mut Saga, traveller: String) -> Result<u64, StepError<GatewayError>> {
-    let seat = reserve_seat(cx).await?;
-    notify(cx, &traveller, "We are upgrading your seat.").await?;
-    Ok(*issue_ticket(cx, seat).await?)
+#[saga(version = 1, owner = "marketing")]
+pub async fn survey(cx: &mut Saga, email: String) -> Result<(), StepError<ApiError>> {
+    sleep(cx, days(7)).await;
+    notify(cx, &email, "How do you like your order?").await?;
+    Ok(())
 }
 
-#[saga(version = 1, owner = "travel")]
+// ANCHOR: error
+#[saga(version = 1, owner = "shop", after_undo = |_reason, error| explanation(email, error))]
+pub async fn replacement(cx: &mut Saga, order: String, item: String, email: String) -> Result<(), StepError<ApiError>> {
+    notify(cx, &email, "We are replacing your item.").await?;
+    reserve(cx, &item).await?;
+    ship(cx, &order).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
 pub async fn explanation(
     cx: &mut Saga,
-    traveller: String,
-    error: Option<StepError<GatewayError>>,
-) -> Result<(), StepError<GatewayError>> {
-    let message = match error {
-        Some(StepError::Failed(GatewayError::Refused { .. })) => "First class is sold out.",
-        _ => "We could not upgrade your seat.",
+    email: String,
+    error: Option<StepError<ApiError>>,
+) -> Result<(), StepError<ApiError>> {
+    let text = match error {
+        Some(StepError::Failed(ApiError::Refused { .. })) => "Your replacement was declined.",
+        _ => "We could not send your replacement.",
     };
-    notify(cx, &traveller, message).await?;
+    notify(cx, &email, text).await?;
     Ok(())
 }
 // ANCHOR_END: error
 
-#[step(compensable(undo = release_seat), idempotent(key))]
-pub async fn reserve_seat(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("reserve", cx.key()).await
+#[step(compensable(undo = release), idempotent(key))]
+pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
+    cx.env().warehouse.reserve(cx.key(), item).await
 }
 
-pub async fn release_seat(cx: &UndoCx<Gateway>, _seat: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("release", cx.effect_key()).await
+pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().warehouse.release(cx.effect_key()).await
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn issue_ticket(cx: &StepCx<Gateway>, _seat: Done<reserve_seat>) -> Result<u64, GatewayError> {
-    cx.env().apply("ticket", cx.key()).await
+pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.ship(cx.key(), order).await
 }
 
-#[step(no_undo, idempotent(key))]
-pub async fn notify(cx: &StepCx<Gateway>, _traveller: &str, _message: &str) -> Result<u64, GatewayError> {
-    cx.env().apply("notify", cx.key()).await
+#[step(no_undo, not_idempotent)]
+pub async fn notify(cx: &StepCx<Shop>, email: &str, text: &str) -> Result<(), ApiError> {
+    cx.env().mail.send(email, text).await
 }
 
 #[cfg(test)]
@@ -79,42 +81,41 @@ mod tests {
     use super::*;
     use book_snippets::Act;
     use std::sync::Arc;
-    use typed_sagas::store::{Store, VirtualClock};
-    use typed_sagas::{Engine, MemoryStore, RunOutcome, decide::State, simulate::explore, time::days};
+    use typed_sagas::store::VirtualClock;
+    use typed_sagas::{decide::State, simulate::explore};
 
     #[tokio::test(start_paused = true)]
-    async fn an_apology_follows_an_undo_and_a_reminder_a_ticket() -> Result<(), Box<dyn std::error::Error>> {
-        let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
-        let departure = store.now().await?.plus(days(1));
-        let engine = Engine::builder(store, gateway.clone());
-        let engine = engine.saga::<booking>().saga::<reminder>().saga::<apology>().start().await?;
+    async fn an_apology_follows_an_undo_and_a_survey_a_shipment() -> Result<(), Box<dyn std::error::Error>> {
+        let (store, shop) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Shop::default());
+        let engine = Engine::builder(store, shop.clone());
+        let engine = engine.saga::<order>().saga::<survey>().saga::<apology>().start().await?;
 
-        gateway.script("ticket", &[Act::Refuse]);
-        let run = engine.start(booking("anna".to_owned(), departure)).await?;
+        shop.mock.script("ship", &[Act::Refuse]);
+        let run = engine.start(order("A-1".to_owned(), "anna@example.com".to_owned())).await?;
         assert!(matches!(run.outcome().await?, RunOutcome::Refused(_)));
         let apology = engine.find::<apology>(&format!("{}:after_undo:apology", run.id())).await?;
         let apology = apology.ok_or("the apology did not start")?;
         assert_eq!(apology.outcome().await?, RunOutcome::Completed(()));
-        assert_eq!(gateway.sent(), ["reserve", "ticket", "release", "notify"]);
+        assert_eq!(shop.mock.sent(), ["reserve", "ship", "release", "send"]);
 
-        let run = engine.start(booking("ben".to_owned(), departure)).await?;
+        let run = engine.start(order("A-2".to_owned(), "ben@example.com".to_owned())).await?;
         assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
-        assert_eq!(gateway.sent()[4..], ["reserve", "ticket"]);
-        let reminder = engine.find::<reminder>(&format!("{}:2:reminder", run.id())).await?;
-        assert_eq!(reminder.ok_or("the reminder did not start")?.outcome().await?, RunOutcome::Completed(()));
+        assert_eq!(shop.mock.sent()[4..], ["reserve", "ship"]);
+        let survey = engine.find::<survey>(&format!("{}:2:survey", run.id())).await?;
+        assert_eq!(survey.ok_or("the survey did not start")?.outcome().await?, RunOutcome::Completed(()));
         Ok(())
     }
 
     #[test]
     fn exactly_one_run_follows_under_faults() {
-        let summary = explore(|| booking("anna".to_owned(), Timestamp(0)))
-            .environment(|_| Gateway::default())
-            .child::<reminder>()
+        let summary = explore(|| order("A-1".to_owned(), "anna@example.com".to_owned()))
+            .environment(|_| Shop::default())
+            .child::<survey>()
             .child::<apology>()
-            .check("a reminder follows a ticket, and an apology an undo", |end| {
+            .check("a survey follows a shipment, and an apology an undo", |end| {
                 let follow: Vec<&str> = end.children.iter().map(|next| next.run.saga.as_str()).collect();
                 match end.state {
-                    State::Completed => follow == ["reminder"],
+                    State::Completed => follow == ["survey"],
                     State::Refused | State::Cancelled => follow == ["apology"],
                     _ => follow.is_empty(),
                 }

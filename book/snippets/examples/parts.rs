@@ -1,63 +1,60 @@
 //! Two sagas that share a part, and two steps that share a retry policy.
 
-use book_snippets::{Gateway, GatewayError};
+use book_snippets::{ApiError, PaymentId, Shop, TrackingNumber};
 use serde::{Deserialize, Serialize};
-use typed_sagas::time::{days, seconds};
-use typed_sagas::{
-    Done, Saga, Signal, StepCx, StepError, StepOutput, UndoCx, contract::Retry, part, saga, signal, step,
-};
+use typed_sagas::prelude::*;
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Confirmed;
 
 #[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize)]
-pub enum Refusal {
+pub enum OrderError {
     #[error("the customer did not confirm")]
     Unconfirmed,
     #[error(transparent)]
-    Step(#[from] StepError<GatewayError>),
+    Step(#[from] StepError<ApiError>),
 }
 
 // ANCHOR: part
-/// Holds the money. A large amount needs the confirmation of the customer.
+/// A large payment needs the customer's confirmation.
 #[part]
-pub async fn secure_payment(cx: &mut Saga, cents: u64) -> Result<Done<hold>, Refusal> {
+pub async fn take_payment(cx: &mut Saga, order: &str, cents: u64) -> Result<Done<charge>, OrderError> {
     if cents > 10_000 {
-        signal::<Confirmed>(cx).within(days(1)).await.ok_or(Refusal::Unconfirmed)?;
+        signal::<Confirmed>(cx).within(days(1)).await.ok_or(OrderError::Unconfirmed)?;
     }
-    Ok(hold(cx, cents).await?)
+    Ok(charge(cx, order, cents).await?)
 }
 
-#[saga(version = 1, owner = "shop", parts(secure_payment))]
-pub async fn purchase(cx: &mut Saga, cents: u64) -> Result<u64, Refusal> {
-    let held = secure_payment(cx, cents).await?;
-    Ok(capture(cx, held).await?.into_inner())
-}
-
-#[saga(version = 1, owner = "shop", parts(secure_payment))]
-pub async fn rental(cx: &mut Saga, rent: u64, deposit: u64) -> Result<u64, Refusal> {
-    let rent = secure_payment(cx, rent).await?;
-    secure_payment(cx, deposit).await?;
-    Ok(capture(cx, rent).await?.into_inner())
+#[saga(version = 1, owner = "shop", parts(take_payment))]
+pub async fn purchase(cx: &mut Saga, order: String, cents: u64) -> Result<TrackingNumber, OrderError> {
+    take_payment(cx, &order, cents).await?;
+    Ok(ship(cx, &order).await?.into_inner())
 }
 // ANCHOR_END: part
 
-// ANCHOR: policy
-const BANK: Retry = Retry::DEFAULT.max_attempts(3).initial_interval(seconds(1));
-
-#[step(compensable(undo = void, retry = BANK), idempotent(key), retry = BANK)]
-pub async fn hold(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
-    cx.env().apply("hold", cx.key()).await
+#[saga(version = 1, owner = "shop", parts(take_payment))]
+pub async fn rental(cx: &mut Saga, order: String, rent: u64, deposit: u64) -> Result<TrackingNumber, OrderError> {
+    take_payment(cx, &order, rent).await?;
+    take_payment(cx, &order, deposit).await?;
+    Ok(ship(cx, &order).await?.into_inner())
 }
 
-#[step(irreversible, idempotent(key), retry = BANK)]
-pub async fn capture(cx: &StepCx<Gateway>, _held: Done<hold>) -> Result<u64, GatewayError> {
-    cx.env().apply("capture", cx.key()).await
+// ANCHOR: policy
+const QUICK: Retry = Retry::DEFAULT.max_attempts(3).initial_interval(seconds(1));
+
+#[step(compensable(undo = cancel_payment, retry = QUICK), idempotent(key), retry = QUICK)]
+pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
+    cx.env().payments.charge(cx.key(), order, cents).await
+}
+
+#[step(irreversible, idempotent(key), retry = QUICK)]
+pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.ship(cx.key(), order).await
 }
 // ANCHOR_END: policy
 
-pub async fn void(cx: &UndoCx<Gateway>, _cents: u64, _held: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("void", cx.effect_key()).await
+pub async fn cancel_payment(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().payments.cancel_payment(cx.effect_key()).await
 }
 
 #[cfg(test)]
@@ -65,32 +62,40 @@ mod tests {
     use super::*;
     use book_snippets::Act;
     use std::sync::Arc;
-    use typed_sagas::{Engine, MemoryStore, RunOutcome, simulate::explore, store::VirtualClock};
+    use typed_sagas::{simulate::explore, store::VirtualClock};
 
     #[tokio::test(start_paused = true)]
     async fn sagas_share_a_part_and_a_retry_policy() -> Result<(), Box<dyn std::error::Error>> {
-        let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
-        let engine = Engine::builder(store, gateway.clone()).saga::<purchase>().saga::<rental>().start().await?;
-        let run = engine.start(purchase(20_000)).await?;
+        let (store, shop) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Shop::default());
+        let engine = Engine::builder(store, shop.clone()).saga::<purchase>().saga::<rental>().start().await?;
+        let run = engine.start(purchase("A-1".to_owned(), 20_000)).await?;
         run.send(Confirmed).await?;
         assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
         assert_eq!(
-            engine.start(rental(900, 50_000)).await?.outcome().await?,
-            RunOutcome::Refused(Refusal::Unconfirmed)
+            engine.start(rental("A-2".to_owned(), 900, 50_000)).await?.outcome().await?,
+            RunOutcome::Refused(OrderError::Unconfirmed)
         );
-        assert_eq!(gateway.sent(), ["hold", "capture", "hold", "void"]);
+        assert_eq!(shop.mock.sent(), ["charge", "ship", "charge", "cancel_payment"]);
 
-        gateway.script("capture", &[Act::Busy; 9]);
-        assert!(matches!(engine.start(purchase(900)).await?.outcome().await?, RunOutcome::Refused(_)));
-        assert_eq!(gateway.sent()[4..], ["hold", "capture", "capture", "capture", "void"]);
+        shop.mock.script("ship", &[Act::Busy; 9]);
+        assert!(matches!(
+            engine.start(purchase("A-3".to_owned(), 900)).await?.outcome().await?,
+            RunOutcome::Refused(_)
+        ));
+        assert_eq!(shop.mock.sent()[4..], ["charge", "ship", "ship", "ship", "cancel_payment"]);
         Ok(())
     }
 
     #[test]
     fn a_part_is_undone_with_its_saga_under_faults() {
-        let rental = explore(|| rental(900, 50_000)).environment(|_| Gateway::default());
-        let summary = rental.output::<hold>(|| 7).output::<capture>(|| 8).signal(Confirmed).times(1).prove();
-        for end in ["completed, there: hold, hold, capture", "refused, there: nothing"] {
+        let rental = explore(|| rental("A-2".to_owned(), 900, 50_000)).environment(|_| Shop::default());
+        let summary = rental
+            .output::<charge>(|| PaymentId(7))
+            .output::<ship>(|| TrackingNumber(8))
+            .signal(Confirmed)
+            .times(1)
+            .prove();
+        for end in ["completed, there: charge, charge, ship", "refused, there: nothing"] {
             assert!(summary.ends.contains_key(end), "{summary}");
         }
     }
