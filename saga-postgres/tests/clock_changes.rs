@@ -1,7 +1,8 @@
 //! Cron schedules around every clock change in ten time zones from 2006 to 2025.
 //!
 //! The expected times are computed without croner and jiff: PostgreSQL gives the wall-clock time every 15 minutes, and
-//! the test matches the patterns against it.
+//! the test matches the patterns against it. It covers five expressions, all six pairs of `Skipped` and `Repeated`, and
+//! all 350 clock changes.
 
 use saga_cluster::Cluster;
 use saga_core::Timestamp;

@@ -15,6 +15,8 @@ use std::fmt;
 use std::time::Duration;
 
 /// A cron expression in a time zone. Write it with `cron!`, or parse it from configuration with [`Cron::new`].
+///
+#[doc = include_str!("../docs/cron.md")]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cron {
     text: Cow<'static, str>,
