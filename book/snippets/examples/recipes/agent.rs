@@ -1,7 +1,6 @@
 //! A support agent: a model chooses tools in a loop, and a person approves the one that moves money.
 
-// ANCHOR: saga
-use book_snippets::{Gateway, GatewayError};
+use book_snippets::{ApiError, Mock};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
 use typed_sagas::{Saga, Signal, StepCx, StepError, publish_state, saga, signal, step};
@@ -28,8 +27,9 @@ pub enum Outcome {
     GaveUp { history: Vec<String> },
 }
 
+// ANCHOR: saga
 #[saga(version = 1, owner = "support")]
-pub async fn agent(cx: &mut Saga, task: String) -> Result<Outcome, StepError<GatewayError>> {
+pub async fn agent(cx: &mut Saga, task: String) -> Result<Outcome, StepError<ApiError>> {
     let mut history = vec![task];
     for round in 0..20 {
         let Ok(action) = think(cx, &history).await else { break };
@@ -54,29 +54,47 @@ pub async fn agent(cx: &mut Saga, task: String) -> Result<Outcome, StepError<Gat
     }
     Ok(Outcome::GaveUp { history })
 }
+// ANCHOR_END: saga
 
-/// Calls the model. This example returns scripted responses instead.
+/// Calls the model.
 #[step(read_only, idempotent, timeout = "2m")]
-pub async fn think(cx: &StepCx<Gateway>, history: &[String]) -> Result<Action, GatewayError> {
-    cx.env().query("think").await?;
-    Ok(match history {
-        [] | [_] => Action::LookUp { order: 17 },
-        [_, _] => Action::Refund { cents: 4_000 },
-        [.., last] => Action::Answer(last.clone()),
-    })
+pub async fn think(cx: &StepCx<Tools>, history: &[String]) -> Result<Action, ApiError> {
+    cx.env().next_action(history).await
 }
 
 #[step(read_only, idempotent)]
-pub async fn look_up(cx: &StepCx<Gateway>, order: u64) -> Result<String, GatewayError> {
-    cx.env().query("look up").await?;
-    Ok(format!("order {order} was lost in transit"))
+pub async fn look_up(cx: &StepCx<Tools>, order: u64) -> Result<String, ApiError> {
+    cx.env().order_status(order).await
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn refund(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
-    cx.env().apply("refund", cx.key()).await
+pub async fn refund(cx: &StepCx<Tools>, cents: u64) -> Result<u64, ApiError> {
+    cx.env().refund(cx.key(), cents).await
 }
-// ANCHOR_END: saga
+
+/// A mock of the model and its tools.
+#[derive(Debug, Clone, Default)]
+pub struct Tools(Mock);
+
+impl Tools {
+    async fn next_action(&self, history: &[String]) -> Result<Action, ApiError> {
+        self.0.query("think").await?;
+        Ok(match history {
+            [] | [_] => Action::LookUp { order: 17 },
+            [_, _] => Action::Refund { cents: 4_000 },
+            [.., last] => Action::Answer(last.clone()),
+        })
+    }
+
+    async fn order_status(&self, order: u64) -> Result<String, ApiError> {
+        self.0.query("look up").await?;
+        Ok(format!("order {order} was lost in transit"))
+    }
+
+    async fn refund(&self, key: &str, cents: u64) -> Result<u64, ApiError> {
+        self.0.post("refund", key, &format!("{cents} cents")).await
+    }
+}
 
 #[cfg(test)]
 mod tests {
@@ -86,25 +104,25 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_refund_needs_the_approval_of_its_round() -> Result<(), Box<dyn Error>> {
-        let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
-        let engine = Engine::builder(store, gateway.clone()).saga::<agent>().start().await?;
+        let (store, tools) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Tools::default());
+        let engine = Engine::builder(store, tools.clone()).saga::<agent>().start().await?;
         let run = engine.start(agent("Where is my lamp?".to_owned())).await?;
         run.send(Approval { round: 1, approved: true }).await?;
         assert_eq!(run.outcome().await?, RunOutcome::Completed(Outcome::Answered("refunded".to_owned())));
-        assert_eq!(gateway.sent(), ["think", "look up", "think", "refund", "think"]);
+        assert_eq!(tools.0.sent(), ["think", "look up", "think", "refund", "think"]);
 
         let run = engine.start(agent("Where is my table?".to_owned())).await?;
         run.send(Approval { round: 0, approved: true }).await?;
         let answer = Outcome::Answered("the refund was not approved".to_owned());
         assert_eq!(run.outcome().await?, RunOutcome::Completed(answer));
-        assert_eq!(gateway.effects(), ["refund"]);
+        assert_eq!(tools.0.effects(), ["refund"]);
         Ok(())
     }
 
     #[test]
     fn an_approved_refund_is_paid_at_most_once() {
         let summary = explore(|| agent("Where is my lamp?".to_owned()))
-            .environment(|_| Gateway::default())
+            .environment(|_| Tools::default())
             .signal(Approval { round: 1, approved: true })
             .times(1)
             .check("at most one refund is paid", |end| end.world.keys().len() <= 1)

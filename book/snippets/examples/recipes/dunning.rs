@@ -1,10 +1,9 @@
 //! Dunning: payment reminders at growing intervals, then the end of the subscription.
 
-// ANCHOR: saga
-use book_snippets::{Gateway, GatewayError};
+use book_snippets::{ApiError, Mock};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
-use typed_sagas::{CheckResult, Saga, Signal, StepCx, StepError, StepOutput, UndoCx, saga, signal, step};
+use typed_sagas::{CheckResult, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Paid;
@@ -14,9 +13,10 @@ pub enum Ended {
     #[error("not paid after the last warning")]
     Unpaid,
     #[error(transparent)]
-    Step(#[from] StepError<GatewayError>),
+    Step(#[from] StepError<ApiError>),
 }
 
+// ANCHOR: saga
 #[saga(version = 1, owner = "billing")]
 pub async fn subscription(
     cx: &mut Saga,
@@ -35,31 +35,48 @@ pub async fn subscription(
     }
     Err(Ended::Unpaid) // undoes `open_access`
 }
+// ANCHOR_END: saga
 
 #[step(compensable(undo = close_access), idempotent(key))]
-pub async fn open_access(cx: &StepCx<Gateway>, _customer: &str) -> Result<u64, GatewayError> {
-    cx.env().apply("open access", cx.key()).await
+pub async fn open_access(cx: &StepCx<Billing>, customer: &str) -> Result<u64, ApiError> {
+    cx.env().open_access(cx.key(), customer).await
 }
 
-pub async fn close_access(
-    cx: &UndoCx<Gateway>,
-    _customer: &str,
-    _opened: StepOutput<'_, u64>,
-) -> Result<(), GatewayError> {
-    cx.env().revert("close access", cx.effect_key()).await
+pub async fn close_access(cx: &UndoCx<Billing>) -> Result<(), ApiError> {
+    cx.env().close_access(cx.effect_key()).await
 }
 
 /// `verifiable` without `compensable`: a notice is never undone, but it can be looked up.
 #[step(verifiable(check = find_notice), idempotent(key), once(letter = (invoice, notice)))]
-pub async fn send_notice(cx: &StepCx<Gateway>, invoice: u64, notice: &str) -> Result<u64, GatewayError> {
-    cx.env().post("notice", cx.key(), &format!("{notice}, reference {invoice}")).await
+pub async fn send_notice(cx: &StepCx<Billing>, invoice: u64, notice: &str) -> Result<u64, ApiError> {
+    cx.env().send_letter(cx.key(), &format!("{notice}, reference {invoice}")).await
 }
 
-pub async fn find_notice(cx: &StepCx<Gateway>, _invoice: u64, _notice: &str) -> Result<CheckResult<u64>, GatewayError> {
-    let notice = cx.env().query("find notice").await?;
-    Ok(if cx.env().has(cx.effect_key()) { CheckResult::Applied(notice) } else { CheckResult::NotApplied })
+pub async fn find_notice(cx: &StepCx<Billing>) -> Result<CheckResult<u64>, ApiError> {
+    Ok(cx.env().find_letter(cx.effect_key()).await?.map_or(CheckResult::NotApplied, CheckResult::Applied))
 }
-// ANCHOR_END: saga
+
+/// A mock of the billing system.
+#[derive(Debug, Clone, Default)]
+pub struct Billing(Mock);
+
+impl Billing {
+    async fn open_access(&self, key: &str, customer: &str) -> Result<u64, ApiError> {
+        self.0.post("open access", key, customer).await
+    }
+
+    async fn close_access(&self, key: &str) -> Result<(), ApiError> {
+        self.0.revert("close access", key).await
+    }
+
+    async fn send_letter(&self, key: &str, text: &str) -> Result<u64, ApiError> {
+        self.0.post("notice", key, text).await
+    }
+
+    async fn find_letter(&self, key: &str) -> Result<Option<u64>, ApiError> {
+        self.0.find("find notice", key).await
+    }
+}
 
 #[cfg(test)]
 mod tests {
@@ -76,21 +93,21 @@ mod tests {
 
     #[tokio::test]
     async fn a_customer_who_does_not_pay_loses_access() -> Result<(), Box<dyn Error>> {
-        let gateway = Gateway::default();
-        let engine = Engine::builder(Arc::new(MemoryStore::new()), gateway.clone());
+        let billing = Billing::default();
+        let engine = Engine::builder(Arc::new(MemoryStore::new()), billing.clone());
         let engine = engine.saga::<subscription>().settings(settings()).start().await?;
         let run = engine.start(subscription("anna".to_owned(), 1, days(14))).key("anna/2026-05").await?;
         run.send_once("payment 4711", Paid).await?;
         assert_eq!(run.outcome().await?, RunOutcome::Completed("paid after the invoice".to_owned()));
-        assert_eq!(gateway.sent(), ["open access", "notice"]);
+        assert_eq!(billing.0.sent(), ["open access", "notice"]);
 
         let run = engine.start(subscription("ben".to_owned(), 2, millis(10))).key("ben/2026-05").await?;
         assert_eq!(run.outcome().await?, RunOutcome::Refused(Ended::Unpaid));
-        assert_eq!(gateway.sent()[2..], ["open access", "notice", "notice", "notice", "close access"]);
+        assert_eq!(billing.0.sent()[2..], ["open access", "notice", "notice", "notice", "close access"]);
 
-        gateway.script("notice", &[Act::Refuse]);
+        billing.0.script("notice", &[Act::Refuse]);
         let run = engine.start(subscription("cleo".to_owned(), 3, millis(200))).await?;
-        while gateway.sent().len() < 10 {
+        while billing.0.sent().len() < 10 {
             tokio::time::sleep(millis(5)).await;
         }
         run.send(Paid).await?;
@@ -101,7 +118,7 @@ mod tests {
     #[test]
     fn access_is_open_exactly_as_long_as_it_is_paid() {
         let explored = explore(|| subscription("anna".to_owned(), 1, minutes(1)))
-            .environment(|_| Gateway::default())
+            .environment(|_| Billing::default())
             .signal(Paid)
             .check("only paying customers have access", |end| {
                 let open = end.world.keys().iter().any(|key| key.ends_with(":open_access"));

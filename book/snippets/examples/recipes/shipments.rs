@@ -1,9 +1,15 @@
 //! An order whose parcels ship in parallel. The customer is credited for each parcel that cannot be shipped.
+//!
+//! The customer pays once. A shipped parcel cannot be recalled, so one failed parcel must not fail the order. Each
+//! parcel is a child, which cancels its own shipping label if it fails.
+//!
+//! - Once a parcel may have shipped, the saga cannot return an error. Steps that can fail the order must come before
+//!   `all!`.
+//! - A cancel takes the charge back only until the first child starts.
 
-// ANCHOR: saga
-use book_snippets::{Gateway, GatewayError};
+use book_snippets::{ApiError, PaymentId, Shop, TrackingNumber};
 use serde::{Deserialize, Serialize};
-use typed_sagas::{Done, Saga, StepCx, StepError, StepOutput, UndoCx, all, child, saga, step};
+use typed_sagas::{Done, Saga, StepCx, StepError, UndoCx, all, child, saga, step};
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Parcel {
@@ -13,8 +19,8 @@ pub struct Parcel {
 
 /// Returns for each parcel whether it was shipped.
 #[saga(version = 1, owner = "warehouse")]
-pub async fn order(cx: &mut Saga, parcels: Vec<Parcel>) -> Result<Vec<bool>, StepError<GatewayError>> {
-    charge(cx, parcels.iter().map(|parcel| parcel.cents).sum()).await?;
+pub async fn order(cx: &mut Saga, id: String, parcels: Vec<Parcel>) -> Result<Vec<bool>, StepError<ApiError>> {
+    charge(cx, &id, parcels.iter().map(|parcel| parcel.cents).sum()).await?;
     let shipped = all!(cx, parcel in parcels, at most 4 => {
         match child(cx, shipment(parcel.item)).await {
             Ok(_) => Ok(true),
@@ -29,53 +35,52 @@ pub async fn order(cx: &mut Saga, parcels: Vec<Parcel>) -> Result<Vec<bool>, Ste
 }
 
 #[saga(version = 1, owner = "warehouse")]
-pub async fn shipment(cx: &mut Saga, item: String) -> Result<u64, StepError<GatewayError>> {
+pub async fn shipment(cx: &mut Saga, item: String) -> Result<TrackingNumber, StepError<ApiError>> {
     let label = buy_label(cx, &item).await?;
-    Ok(dispatch(cx, label).await?.into_inner())
+    Ok(dispatch(cx, &item, label).await?.into_inner())
 }
 
-#[step(compensable(undo = refund), idempotent(key))]
-pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
-    cx.env().apply("charge", cx.key()).await
+#[step(compensable(undo = cancel_payment), idempotent(key))]
+pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
+    cx.env().payments.charge(cx.key(), order, cents).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charged: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("refund", cx.effect_key()).await
+pub async fn cancel_payment(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().payments.cancel_payment(cx.effect_key()).await
 }
 
 /// Refunds a share of the charge. It is `retriable`, because the order cannot be undone once any parcel has shipped.
 #[step(irreversible, idempotent(key), retriable, requires(charge))]
-pub async fn credit(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
-    cx.env().apply("credit", cx.key()).await
+pub async fn credit(cx: &StepCx<Shop>, cents: u64) -> Result<u64, ApiError> {
+    // The shop's mock provider has no method for a partial refund.
+    cx.env().mock.post("credit", cx.key(), &format!("{cents} cents")).await
 }
 
-#[step(compensable(undo = void_label), provisional, idempotent(key))]
-pub async fn buy_label(cx: &StepCx<Gateway>, _item: &str) -> Result<u64, GatewayError> {
-    cx.env().apply("label", cx.key()).await
+#[step(compensable(undo = cancel_label), provisional, idempotent(key))]
+pub async fn buy_label(cx: &StepCx<Shop>, item: &str) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.buy_label(cx.key(), item).await
 }
 
-pub async fn void_label(cx: &UndoCx<Gateway>, _item: &str, _label: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("void label", cx.effect_key()).await
+pub async fn cancel_label(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
+    cx.env().carrier.cancel_label(cx.effect_key()).await
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn dispatch(cx: &StepCx<Gateway>, _label: Done<buy_label>) -> Result<u64, GatewayError> {
-    cx.env().apply("dispatch", cx.key()).await
+pub async fn dispatch(cx: &StepCx<Shop>, item: &str, _label: Done<buy_label>) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.ship(cx.key(), item).await
 }
-// ANCHOR_END: saga
 
-// ANCHOR: step
+/// If each item takes one step, as in a list of payouts, the branch calls that step without a child.
 #[saga(version = 1, owner = "warehouse")]
-pub async fn samples(cx: &mut Saga, items: Vec<String>) -> Result<Vec<bool>, StepError<GatewayError>> {
+pub async fn samples(cx: &mut Saga, items: Vec<String>) -> Result<Vec<bool>, StepError<ApiError>> {
     let shipped = all!(cx, item in items => { Ok(ship(cx, &item).await.is_ok()) }).await?;
     Ok(shipped)
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn ship(cx: &StepCx<Gateway>, _item: &str) -> Result<u64, GatewayError> {
-    cx.env().apply("ship", cx.key()).await
+pub async fn ship(cx: &StepCx<Shop>, item: &str) -> Result<TrackingNumber, ApiError> {
+    cx.env().carrier.ship(cx.key(), item).await
 }
-// ANCHOR_END: step
 
 #[cfg(test)]
 mod tests {
@@ -90,21 +95,21 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_refused_parcel_is_credited() -> Result<(), Box<dyn Error>> {
-        let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
-        let engine = Engine::builder(store, gateway.clone()).saga::<order>().saga::<shipment>().start().await?;
-        gateway.script("dispatch", &[Act::Apply, Act::Refuse]);
-        let run = engine.start(order(vec![parcel("lamp", 4_000), parcel("table", 25_000)])).await?;
+        let (store, shop) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Shop::default());
+        let engine = Engine::builder(store, shop.clone()).saga::<order>().saga::<shipment>().start().await?;
+        shop.mock.script("ship", &[Act::Apply, Act::Refuse]);
+        let run = engine.start(order("A-1".to_owned(), vec![parcel("lamp", 4_000), parcel("table", 25_000)])).await?;
         assert!(matches!(run.outcome().await?, RunOutcome::Completed(shipped) if shipped.contains(&false)));
-        let mut effects = gateway.effects();
+        let mut effects = shop.mock.effects();
         effects.sort_unstable();
-        assert_eq!(effects, ["charge", "credit", "dispatch", "label"]); // the second label is voided
+        assert_eq!(effects, ["buy_label", "charge", "credit", "ship"]); // the second label is cancelled
         Ok(())
     }
 
     #[test]
     fn each_paid_parcel_is_shipped_or_credited() {
-        let summary = explore(|| order(vec![parcel("lamp", 4_000), parcel("table", 25_000)]))
-            .environment(|_| Gateway::default())
+        let summary = explore(|| order("A-1".to_owned(), vec![parcel("lamp", 4_000), parcel("table", 25_000)]))
+            .environment(|_| Shop::default())
             .child::<shipment>()
             .check("each paid parcel is shipped or credited", |end| {
                 let count = |step: &str| end.world.keys().iter().filter(|key| key.ends_with(step)).count();
@@ -118,7 +123,7 @@ mod tests {
     #[test]
     fn a_cancelled_run_has_shipped_no_sample() {
         let summary = explore(|| samples(vec!["oak".to_owned(), "ash".to_owned()]))
-            .environment(|_| Gateway::default())
+            .environment(|_| Shop::default())
             .check("a cancelled run has shipped nothing", |end| {
                 end.state != State::Cancelled || end.world.keys().is_empty()
             })

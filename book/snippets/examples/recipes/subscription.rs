@@ -1,10 +1,9 @@
 //! A monthly subscription: a card or a transfer pays, the plan can change, and the customer can quit.
 
-// ANCHOR: saga
-use book_snippets::{Gateway, GatewayError};
+use book_snippets::{ApiError, Mock};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{Reply, Saga, Signal, StepCx, StepOutput, UndoCx, part, saga, step};
+use typed_sagas::{Reply, Saga, Signal, StepCx, UndoCx, part, saga, step};
 use typed_sagas::{answer_request, continue_as_new, first, now, request, signal, sleep, sleep_until};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
@@ -28,6 +27,7 @@ enum Next {
     Renew,
 }
 
+// ANCHOR: saga
 /// Returns the number of months that were paid.
 #[saga(version = 1, owner = "billing", parts(pay), keeps(charge))]
 pub async fn subscription(cx: &mut Saga, contract: u64, month: u32, mut cents: u64) -> Result<u32, Unpaid> {
@@ -61,6 +61,7 @@ pub async fn subscription(cx: &mut Saga, contract: u64, month: u32, mut cents: u
         }
     }
 }
+// ANCHOR_END: saga
 
 #[part]
 async fn pay(cx: &mut Saga, contract: u64, month: u32, cents: u64) -> Result<(), Unpaid> {
@@ -78,25 +79,36 @@ async fn pay(cx: &mut Saga, contract: u64, month: u32, cents: u64) -> Result<(),
 }
 
 #[step(compensable(undo = refund), idempotent(key), once(payment = (contract, month)))]
-pub async fn charge(cx: &StepCx<Gateway>, contract: u64, month: u32, cents: u64) -> Result<u64, GatewayError> {
-    cx.env().post("charge", cx.key(), &format!("{cents} cents for month {month} of contract {contract}")).await
+pub async fn charge(cx: &StepCx<Billing>, contract: u64, month: u32, cents: u64) -> Result<u64, ApiError> {
+    cx.env().charge(cx.key(), &format!("{cents} cents for month {month} of contract {contract}")).await
 }
 
-pub async fn refund(
-    cx: &UndoCx<Gateway>,
-    _contract: u64,
-    _month: u32,
-    _cents: u64,
-    _charged: StepOutput<'_, u64>,
-) -> Result<(), GatewayError> {
-    cx.env().revert("refund", cx.effect_key()).await
+pub async fn refund(cx: &UndoCx<Billing>) -> Result<(), ApiError> {
+    cx.env().refund(cx.effect_key()).await
 }
 
 #[step(read_only, idempotent)]
-pub async fn check_plan(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
-    cx.env().query("check plan").await
+pub async fn check_plan(cx: &StepCx<Billing>, cents: u64) -> Result<u64, ApiError> {
+    cx.env().find_plan(cents).await
 }
-// ANCHOR_END: saga
+
+/// A mock of the billing system.
+#[derive(Debug, Clone, Default)]
+pub struct Billing(Mock);
+
+impl Billing {
+    async fn charge(&self, key: &str, text: &str) -> Result<u64, ApiError> {
+        self.0.post("charge", key, text).await
+    }
+
+    async fn refund(&self, key: &str) -> Result<(), ApiError> {
+        self.0.revert("refund", key).await
+    }
+
+    async fn find_plan(&self, _cents: u64) -> Result<u64, ApiError> {
+        self.0.query("check plan").await
+    }
+}
 
 #[cfg(test)]
 mod tests {
@@ -107,13 +119,13 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_card_pays_one_month_and_a_transfer_the_next() -> Result<(), Box<dyn std::error::Error>> {
-        let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
+        let (store, billing) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Billing::default());
         let mut settings = Settings::default();
         settings.poll = typed_sagas::time::seconds(60);
-        let engine = Engine::builder(store, gateway.clone()).saga::<subscription>().settings(settings).start().await?;
+        let engine = Engine::builder(store, billing.clone()).saga::<subscription>().settings(settings).start().await?;
         let run = engine.start(subscription(42, 1, 900)).key("contract-42").await?;
         assert!(run.ask(ChangePlan(1_500)).await?);
-        gateway.script("charge", &[Act::Refuse]);
+        billing.0.script("charge", &[Act::Refuse]);
         tokio::time::sleep(hours(1)).await;
         let why = run.status().await?.why;
         assert_eq!(why.as_deref(), Some("waits for the signal ChangePlan; other branches wait for a time, Quit"));
@@ -121,13 +133,13 @@ mod tests {
         run.send(Transfer).await?;
         run.send(Quit).await?;
         assert_eq!(run.outcome().await?, RunOutcome::Completed(2));
-        assert_eq!((gateway.sent(), gateway.effects()), (vec!["charge", "check plan", "charge"], vec!["charge"]));
+        assert_eq!((billing.0.sent(), billing.0.effects()), (vec!["charge", "check plan", "charge"], vec!["charge"]));
         Ok(())
     }
 
     #[test]
     fn no_month_is_paid_twice_under_faults() {
-        let explored = explore(|| subscription(42, 1, 900)).environment(|_| Gateway::default()).output::<charge>(|| 7);
+        let explored = explore(|| subscription(42, 1, 900)).environment(|_| Billing::default()).output::<charge>(|| 7);
         let summary = explored
             .signal(ChangePlan(1))
             .times(1)

@@ -1,11 +1,11 @@
 //! Waits that end at a fixed time: an offer with an expiry date, and a monthly statement.
+//!
+//! A test can set the store's clock with `ManualClock`. It first waits until the run is `Waiting`, so that the run has
+//! read the old time: see `the_wait_ends_at_the_instant`.
 
-// ANCHOR: offer
-use book_snippets::{Gateway, GatewayError};
+use book_snippets::{ApiError, Mock};
 use serde::{Deserialize, Serialize};
-use typed_sagas::{
-    Done, Saga, Signal, StepCx, StepError, StepOutput, Timestamp, UndoCx, now, saga, signal, sleep_until, step,
-};
+use typed_sagas::{Done, Saga, Signal, StepCx, StepError, Timestamp, UndoCx, now, saga, signal, sleep_until, step};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Accepted;
@@ -15,34 +15,35 @@ pub enum NotSold {
     #[error("nobody took the offer")]
     Expired,
     #[error(transparent)]
-    Step(#[from] StepError<GatewayError>),
+    Step(#[from] StepError<ApiError>),
 }
 
+// ANCHOR: offer
 #[saga(version = 1, owner = "sales")]
 pub async fn offer(cx: &mut Saga, ends: Timestamp) -> Result<u64, NotSold> {
     let price = hold_price(cx).await?;
     signal::<Accepted>(cx).until(ends).await.ok_or(NotSold::Expired)?;
     Ok(sell(cx, price).await?.into_inner())
 }
+// ANCHOR_END: offer
 
 #[step(compensable(undo = free_price), provisional, idempotent(key))]
-pub async fn hold_price(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("hold price", cx.key()).await
+pub async fn hold_price(cx: &StepCx<Sales>) -> Result<u64, ApiError> {
+    cx.env().hold_price(cx.key()).await
 }
 
-pub async fn free_price(cx: &UndoCx<Gateway>, _held: StepOutput<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().revert("free price", cx.effect_key()).await
+pub async fn free_price(cx: &UndoCx<Sales>) -> Result<(), ApiError> {
+    cx.env().free_price(cx.effect_key()).await
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn sell(cx: &StepCx<Gateway>, _price: Done<hold_price>) -> Result<u64, GatewayError> {
-    cx.env().apply("sell", cx.key()).await
+pub async fn sell(cx: &StepCx<Sales>, price: Done<hold_price>) -> Result<u64, ApiError> {
+    cx.env().sell(cx.key(), *price).await
 }
-// ANCHOR_END: offer
 
 // ANCHOR: month
 #[saga(version = 1, owner = "accounting")]
-pub async fn statement(cx: &mut Saga) -> Result<u64, StepError<GatewayError>> {
+pub async fn statement(cx: &mut Saga) -> Result<u64, StepError<ApiError>> {
     let today = now(cx).await;
     sleep_until(cx, end_of_month(today)).await;
     Ok(send_statement(cx).await?.into_inner())
@@ -54,12 +55,34 @@ fn end_of_month(from: Timestamp) -> Timestamp {
     let midnight = today.last_of_month().and_then(|last| last.tomorrow()?.start_of_day());
     midnight.map_or(Timestamp::LATEST, Timestamp::from) // fails only at the end of the year 9999
 }
+// ANCHOR_END: month
 
 #[step(irreversible, idempotent(key))]
-pub async fn send_statement(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().apply("statement", cx.key()).await
+pub async fn send_statement(cx: &StepCx<Sales>) -> Result<u64, ApiError> {
+    cx.env().send_statement(cx.key()).await
 }
-// ANCHOR_END: month
+
+/// A mock of the sales system.
+#[derive(Debug, Clone, Default)]
+pub struct Sales(Mock);
+
+impl Sales {
+    async fn hold_price(&self, key: &str) -> Result<u64, ApiError> {
+        self.0.post("hold price", key, "the list price").await
+    }
+
+    async fn free_price(&self, key: &str) -> Result<(), ApiError> {
+        self.0.revert("free price", key).await
+    }
+
+    async fn sell(&self, key: &str, quote: u64) -> Result<u64, ApiError> {
+        self.0.post("sell", key, &format!("quote {quote}")).await
+    }
+
+    async fn send_statement(&self, key: &str) -> Result<u64, ApiError> {
+        self.0.post("statement", key, "the past month").await
+    }
+}
 
 #[cfg(test)]
 mod tests {
@@ -74,14 +97,12 @@ mod tests {
         time::{millis, seconds},
     };
 
-    // ANCHOR: waits
     async fn wait_until_idle<S: SagaType>(run: &Handle<S>) -> Result<(), Box<dyn Error>> {
         while run.status().await?.state != State::Waiting {
             tokio::time::sleep(millis(5)).await;
         }
         Ok(())
     }
-    // ANCHOR_END: waits
 
     fn at(text: &str) -> Timestamp {
         text.parse().unwrap()
@@ -102,18 +123,16 @@ mod tests {
 
     #[tokio::test]
     async fn the_wait_ends_at_the_instant() -> Result<(), Box<dyn Error>> {
-        let gateway = Gateway::default();
-        // ANCHOR: clock
+        let sales = Sales::default();
         let clock = ManualClock::at("2026-01-30T12:00:00.000000Z".parse().unwrap());
         let store = Arc::new(MemoryStore::with_clock(clock.clone()));
-        let engine = Engine::builder(store, gateway.clone()).defaults(Defaults::V1).saga::<offer>().saga::<statement>();
+        let engine = Engine::builder(store, sales.clone()).defaults(Defaults::V1).saga::<offer>().saga::<statement>();
         let engine = engine.settings(settings()).start().await?;
 
         let run = engine.start(statement()).await?;
         wait_until_idle(&run).await?;
         clock.set("2026-02-01T00:00:00.000000Z".parse().unwrap());
         assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
-        // ANCHOR_END: clock
 
         let run = engine.start(offer(at("2026-02-14T00:00:00.000000Z"))).await?;
         wait_until_idle(&run).await?;
@@ -122,14 +141,14 @@ mod tests {
         assert_eq!(run.status().await?.state, State::Waiting, "a second too early");
         clock.advance(seconds(2));
         assert_eq!(run.outcome().await?, RunOutcome::Refused(NotSold::Expired));
-        assert_eq!(gateway.sent(), ["statement", "hold price", "free price"]);
+        assert_eq!(sales.0.sent(), ["statement", "hold price", "free price"]);
         Ok(())
     }
 
     #[test]
     fn an_offer_keeps_the_invariants_under_faults() {
         let explored = explore(|| offer(at("2026-01-01T03:00:00.000000Z")))
-            .environment(|_| Gateway::default())
+            .environment(|_| Sales::default())
             .signal(Accepted)
             .faults(1)
             .run();
@@ -139,7 +158,7 @@ mod tests {
 
     #[test]
     fn a_statement_keeps_the_invariants_under_faults() {
-        let explored = explore(statement).environment(|_| Gateway::default()).faults(1).run();
+        let explored = explore(statement).environment(|_| Sales::default()).faults(1).run();
         let summary = explored.unwrap_or_else(|finding| panic!("{finding}"));
         assert!(summary.schedules > 10 && summary.ends.len() > 1, "{summary}");
     }
