@@ -33,6 +33,8 @@
 /// store. The environment and the transaction are the `Database` and the `Transaction` of an adapter: see the crate
 /// `saga-connection`. The undo takes the output as `&Output`.
 ///
+#[doc = include_str!("docs/step/transactional.md")]
+///
 #[doc = include_str!("docs/step/key_expiry.md")]
 ///
 #[doc = include_str!("docs/step/retries.md")]
@@ -41,13 +43,19 @@
 ///
 #[doc = include_str!("docs/step/failure_examples.md")]
 ///
+#[doc = include_str!("docs/step/order_and_people.md")]
+///
+#[doc = include_str!("docs/step/business_rules.md")]
+///
+#[doc = include_str!("docs/step/amounts_and_limits.md")]
+///
+#[doc = include_str!("docs/step/approval.md")]
+///
 #[doc = include_str!("docs/step/long_steps.md")]
 ///
 #[doc = include_str!("docs/step/wrapping.md")]
 ///
-#[doc = include_str!("docs/step/order_and_people.md")]
-///
-#[doc = include_str!("docs/step/amounts_and_limits.md")]
+#[doc = include_str!("docs/step/mistakes.md")]
 #[doc(alias("activity", "action", "compensation", "may_stay", "worth", "remembered"))]
 pub use saga_macros::typed_step as step;
 
@@ -55,13 +63,33 @@ pub use saga_macros::typed_step as step;
 ///
 #[doc = include_str!("docs/saga/properties.md")]
 ///
+#[doc = include_str!("docs/saga/deadline.md")]
+///
 #[doc = include_str!("docs/saga/unwinding.md")]
 ///
 #[doc = include_str!("docs/saga/after_undo.md")]
+///
+#[doc = include_str!("docs/saga/exclusive.md")]
+///
+#[doc = include_str!("docs/saga/reveal.md")]
+///
+#[doc = include_str!("docs/saga/names.md")]
+///
+#[doc = include_str!("docs/saga/versions.md")]
+///
+#[doc = include_str!("docs/saga/changing_types.md")]
+///
+#[doc = include_str!("docs/saga/checks.md")]
 #[doc(alias("workflow", "orchestration", "alone"))]
 pub use saga_macros::typed_saga as saga;
 
 #[doc = include_str!("docs/part/overview.md")]
+///
+#[doc = include_str!("docs/part/steps.md")]
+///
+#[doc = include_str!("docs/part/checks.md")]
+///
+#[doc = include_str!("docs/part/releasing.md")]
 #[doc(alias = "subsaga")]
 pub use saga_macros::typed_part as part;
 

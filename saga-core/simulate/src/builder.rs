@@ -202,11 +202,7 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Also resets the store to each earlier commit, while the services keep their effects, and lets the runs recover.
-    ///
-    /// No effect may be doubled, and none may be left behind or missing unless a person is told. The
-    /// [checks](Explore::check) apply where nobody is. These schedules have no other events, and at most one fault.
-    /// [`Explore::walks`] adds random ones with any number of faults, and with a second restore.
+    #[doc = include_str!("docs/restores.md")]
     pub fn restores(mut self) -> Self {
         self.setup.has_restores = true;
         self
