@@ -4,7 +4,6 @@ use book_snippets::{ApiError, ReservationId, Shop, TrackingNumber};
 use typed_sagas::prelude::*;
 use typed_sagas::{UndoReason, start_detached};
 
-// ANCHOR: sagas
 #[saga(version = 1, owner = "shop", after_undo = |reason| apology(email, reason))]
 pub async fn order(cx: &mut Saga, id: String, email: String) -> Result<TrackingNumber, StepError<ApiError>> {
     reserve(cx, "lamp").await?;
@@ -24,7 +23,6 @@ pub async fn apology(cx: &mut Saga, email: String, reason: UndoReason) -> Result
     notify(cx, &email, text).await?;
     Ok(())
 }
-// ANCHOR_END: sagas
 
 #[saga(version = 1, owner = "marketing")]
 pub async fn survey(cx: &mut Saga, email: String) -> Result<(), StepError<ApiError>> {
@@ -33,7 +31,6 @@ pub async fn survey(cx: &mut Saga, email: String) -> Result<(), StepError<ApiErr
     Ok(())
 }
 
-// ANCHOR: error
 #[saga(version = 1, owner = "shop", after_undo = |_reason, error| explanation(email, error))]
 pub async fn replacement(cx: &mut Saga, order: String, item: String, email: String) -> Result<(), StepError<ApiError>> {
     notify(cx, &email, "We are replacing your item.").await?;
@@ -55,7 +52,6 @@ pub async fn explanation(
     notify(cx, &email, text).await?;
     Ok(())
 }
-// ANCHOR_END: error
 
 #[step(compensable(undo = release), idempotent(key))]
 pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {

@@ -39,7 +39,6 @@ pub async fn rental(cx: &mut Saga, order: String, rent: u64, deposit: u64) -> Re
     Ok(ship(cx, &order).await?.into_inner())
 }
 
-// ANCHOR: policy
 const QUICK: Retry = Retry::DEFAULT.max_attempts(3).initial_interval(seconds(1));
 
 #[step(compensable(undo = cancel_payment, retry = QUICK), idempotent(key), retry = QUICK)]
@@ -51,7 +50,6 @@ pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<Paymen
 pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
     cx.env().carrier.ship(cx.key(), order).await
 }
-// ANCHOR_END: policy
 
 pub async fn cancel_payment(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
     cx.env().payments.cancel_payment(cx.effect_key()).await

@@ -65,13 +65,11 @@ async fn wait_for_state<S: SagaType>(run: &Handle<S>, state: State) -> Result<()
 }
 
 async fn cancel<S: SagaType>(run: &Handle<S>) -> Result<&'static str, ClientError> {
-    // ANCHOR: cancel
     let reply = match run.cancel("anna", "no longer needed").await? {
         CancelResult::Accepted | CancelResult::AlreadyUnwinding => "we are cancelling your order",
         CancelResult::PastPivot => "your order has already been shipped",
         _ => "your order is closed",
     };
-    // ANCHOR_END: cancel
     Ok(reply)
 }
 

@@ -26,11 +26,9 @@ pub mod payments {
         Ok(())
     }
 
-    // ANCHOR: register
     pub fn register<P: Provides<Bank>, B: Registrar<P>>(builder: B) -> B {
         builder.saga_with_children::<payment>()
     }
-    // ANCHOR_END: register
 }
 
 use payments::Bank;

@@ -1,6 +1,6 @@
 //! Helpers that run a saga until it ends or needs a review.
 
-use crate::{Act, Gateway, Shop};
+use crate::{Act, Shop};
 use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,37 +28,15 @@ pub async fn wait_for_state<S: SagaType>(run: &Handle<S>, wanted: State) -> Resu
     }
 }
 
-/// The result of [`run_scripted`].
+/// The result of [`run_in_shop`].
 #[derive(Debug)]
 pub struct RunReport {
     /// The status in which the run stopped.
     pub status: Status,
-    /// The operations that the gateway received, in order.
+    /// The operations that the services received, in order.
     pub sent: Vec<&'static str>,
-    /// The effects that exist at the gateway.
+    /// The effects that exist at the services.
     pub effects: Vec<&'static str>,
-}
-
-/// Runs a saga on a fresh store, with a scripted gateway, until the run ends or opens a review.
-///
-/// # Errors
-/// Fails if the engine or the run cannot be started.
-pub async fn run_scripted<S: RunsOn<Gateway>>(
-    start: Start<S>,
-    scripts: &[(&'static str, &[Act])],
-) -> Result<RunReport, Box<dyn Error>> {
-    let gateway = Gateway::default();
-    for (operation, acts) in scripts {
-        gateway.script(operation, acts);
-    }
-    let engine = Engine::builder(Arc::new(MemoryStore::new()), gateway.clone()).saga::<S>().settings(settings());
-    let engine = engine.start().await?;
-    let run = engine.start(start).await?;
-    let status = match run.outcome_or_review().await? {
-        OutcomeOrReview::Outcome(_) => run.status().await?,
-        OutcomeOrReview::Review(status) => status,
-    };
-    Ok(RunReport { status, sent: gateway.sent(), effects: gateway.effects() })
 }
 
 /// Runs a saga on a fresh store, with scripted services, until the run ends or opens a review.

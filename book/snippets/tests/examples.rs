@@ -1,5 +1,7 @@
 //! The book's example programs, each with a test that runs it. They share one binary to save build time.
 
+#[path = "../examples/adoption.rs"]
+pub mod adoption;
 #[path = "../examples/amounts.rs"]
 pub mod amounts;
 #[path = "../examples/answers.rs"]
@@ -10,6 +12,8 @@ pub mod blobs;
 pub mod branches;
 #[path = "../examples/changing_types.rs"]
 pub mod changing_types;
+#[path = "../examples/cheat_sheet.rs"]
+pub mod cheat_sheet;
 #[path = "../examples/children.rs"]
 pub mod children;
 #[path = "../examples/cluster.rs"]
@@ -20,6 +24,8 @@ pub mod console;
 pub mod continues;
 #[path = "../examples/contract.rs"]
 pub mod contract;
+#[path = "../examples/contract_tests.rs"]
+pub mod contract_tests;
 #[path = "../examples/declarations.rs"]
 pub mod declarations;
 #[path = "../examples/detached.rs"]
@@ -66,6 +72,10 @@ pub mod run_context;
 pub mod run_due;
 #[path = "../examples/schedules.rs"]
 pub mod schedules;
+#[path = "../examples/signals.rs"]
+pub mod signals;
+#[path = "../examples/simulation.rs"]
+pub mod simulation;
 #[path = "../examples/stopping.rs"]
 pub mod stopping;
 #[path = "../examples/stores.rs"]
@@ -80,5 +90,11 @@ pub mod tuning;
 pub mod typed_states;
 #[path = "../examples/undo_on_error.rs"]
 pub mod undo_on_error;
+#[path = "../examples/unit_tests.rs"]
+pub mod unit_tests;
+#[path = "../examples/unwinding.rs"]
+pub mod unwinding;
 #[path = "../examples/versions.rs"]
 pub mod versions;
+#[path = "../examples/which_declarations.rs"]
+pub mod which_declarations;

@@ -61,7 +61,6 @@ async fn find_capture(cx: &StepCx<Payments>, hold: Done<authorize>) -> Result<Ch
     }
 }
 
-// ANCHOR: refund
 /// Returns a part of a captured payment. We owe this money, so a refusal opens a review.
 #[step(
     name = "payments.refund",
@@ -77,4 +76,3 @@ pub async fn refund(cx: &StepCx<Payments>, payment: &Payment, cents: i64) -> Res
     cx.env().0.post("/refunds").json(&json!({ "payment_id": payment.id, "cents": cents })).send(cx).await?;
     Ok(())
 }
-// ANCHOR_END: refund

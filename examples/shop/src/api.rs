@@ -104,7 +104,6 @@ async fn show_order(State(app): State<App>, Path(id): Path<String>) -> Result<Js
     Ok(Json(json!({ "id": id, "items": row.items, "status": row.status, "message": message, "progress": progress })))
 }
 
-// ANCHOR: message
 /// Tells the customer where the order is.
 fn message(state: &OrderState) -> &'static str {
     match state {
@@ -123,7 +122,6 @@ fn message(state: &OrderState) -> &'static str {
         OrderState::InReview | OrderState::Abandoned { .. } => "our staff are looking into it",
     }
 }
-// ANCHOR_END: message
 
 /// Selects the fields that a customer may see. The others include error messages.
 fn public_progress(run: &RunProgress) -> Value {
@@ -138,12 +136,10 @@ fn public_progress(run: &RunProgress) -> Value {
 async fn cancel_order(State(app): State<App>, Path(id): Path<String>) -> Result<StatusCode, ApiError> {
     find(&app, &id).await?;
     let too_late = || ApiError::new(StatusCode::CONFLICT, "it is too late to cancel this order");
-    // ANCHOR: cancel
     let run = app.engine.find::<order>(&id).await?.ok_or_else(too_late)?;
     match run.cancel("the customer", "cancelled through the API").await? {
         CancelResult::Accepted | CancelResult::AlreadyUnwinding => Ok(StatusCode::ACCEPTED),
         CancelResult::AlreadyEnded(RunState::Cancelled | RunState::Refused) => Ok(StatusCode::OK),
         _ => Err(too_late()),
     }
-    // ANCHOR_END: cancel
 }

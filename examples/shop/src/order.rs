@@ -59,7 +59,6 @@ pub async fn order(cx: &mut Saga, id: String, card: String, parcels: Vec<Parcel>
 }
 // ANCHOR_END: saga
 
-// ANCHOR: error
 /// The reason that an order was undone.
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, Deserialize)]
 pub enum OrderError {
@@ -82,9 +81,7 @@ impl From<StepError<PaymentError>> for OrderError {
         }
     }
 }
-// ANCHOR_END: error
 
-// ANCHOR: close
 /// Records why an order was undone. `error` is `None` if the customer or an operator stopped the order.
 #[saga(version = 1, owner = "payments", labels(order_id: String = id))]
 pub async fn close_order(cx: &mut Saga, id: String, error: Option<OrderError>) -> Result<(), PlainFailure> {
@@ -96,4 +93,3 @@ pub async fn close_order(cx: &mut Saga, id: String, error: Option<OrderError>) -
     set_status(cx, &id, status).await?;
     Ok(())
 }
-// ANCHOR_END: close

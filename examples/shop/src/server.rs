@@ -17,7 +17,6 @@ use typed_sagas::prelude::*;
 use typed_sagas::{Breaker, Defaults, EngineBuilder, Settings, StepPolicy};
 use typed_sagas::{console::ConsoleServer, operator::OperatorClient, postgres::PgOptions};
 
-// ANCHOR: register
 const PAYMENTS: Breaker = Breaker::named("payments");
 
 /// Registers the order saga, and the sagas that it starts.
@@ -30,7 +29,6 @@ pub fn register(builder: EngineBuilder<Services>) -> EngineBuilder<Services> {
         .step_policy::<payments::capture>(with_breaker)
         .step_policy::<payments::refund>(with_breaker)
 }
-// ANCHOR_END: register
 
 /// Runs the service until it gets SIGTERM or Ctrl-C.
 ///
@@ -42,7 +40,6 @@ pub async fn run(config: Config, listener: TcpListener) -> anyhow::Result<()> {
         .context("cannot connect to DATABASE_URL")?;
     db::create_tables(&pool).await.context("cannot create the shop's tables")?;
 
-    // ANCHOR: engine
     let store = PgOptions::pool(pool.clone()).open().await?;
     let services = Services { payments: config.payments, carrier: config.carrier, store: store.clone() };
     let mut settings = Settings::default();
@@ -58,9 +55,7 @@ pub async fn run(config: Config, listener: TcpListener) -> anyhow::Result<()> {
         engine = engine.notify_by_cause(pager, config.console_url.as_deref());
     }
     let engine = Arc::new(engine.start().await?);
-    // ANCHOR_END: engine
 
-    // ANCHOR: routes
     let address = listener.local_addr()?;
     let console = ConsoleServer::new(OperatorClient::new(Arc::new(store.clone())), config.console_users);
     let requires_tls = !address.ip().is_loopback();
@@ -71,9 +66,7 @@ pub async fn run(config: Config, listener: TcpListener) -> anyhow::Result<()> {
         .route("/metrics", get(async move || metrics.render()))
         .nest_service("/admin", console.router(requires_tls))
         .with_state(App { engine: engine.clone(), store, pool, webhook_signatures: config.webhook_signatures });
-    // ANCHOR_END: routes
 
-    // ANCHOR: shutdown
     let shutdown = shutdown_signal()?;
     let (stop_server, stopped) = tokio::sync::oneshot::channel::<()>();
     let server = axum::serve(listener, router.into_make_service_with_connect_info::<SocketAddr>());
@@ -86,7 +79,6 @@ pub async fn run(config: Config, listener: TcpListener) -> anyhow::Result<()> {
     let grace = seconds(20); // shorter than the 30 seconds that Kubernetes allows by default
     let (requests, runs_handed_over) = tokio::join!(tokio::time::timeout(grace, server), engine.stop(grace));
     tracing::info!(requests_finished = requests.is_ok(), runs_handed_over, "stopped");
-    // ANCHOR_END: shutdown
     Ok(())
 }
 

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use typed_sagas::prelude::*;
 use typed_sagas::webhook::Signatures;
 
-// ANCHOR: state
 /// The steps' environment. A step that takes `StepCx<T>` gets the field of type `T`.
 #[derive(Environment)]
 pub struct Services {
@@ -24,4 +23,3 @@ pub(crate) struct App {
     pub(crate) pool: PgPool,
     pub(crate) webhook_signatures: Signatures,
 }
-// ANCHOR_END: state

@@ -9,7 +9,6 @@ use axum::http::{HeaderMap, StatusCode};
 use payments::FraudCheck;
 use serde::Deserialize;
 use std::time::SystemTime;
-// ANCHOR: webhook
 use typed_sagas::{ClientError, store::Refused};
 
 #[derive(Deserialize)]
@@ -37,7 +36,6 @@ pub(crate) async fn receive(State(app): State<App>, headers: HeaderMap, body: By
         Err(error) => Err(error.into()),
     }
 }
-// ANCHOR_END: webhook
 
 fn bad_request(error: impl std::error::Error) -> ApiError {
     tracing::warn!(%error, "a webhook was rejected");

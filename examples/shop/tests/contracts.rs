@@ -12,7 +12,6 @@ use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::StepCx;
 use typed_sagas::http::Remote;
-// ANCHOR: contract
 use typed_sagas::testing::{contract, contract_with};
 
 #[tokio::test]
@@ -45,7 +44,6 @@ async fn count<E>(
     let is_ours = |record: &Value| record["key"].as_str().is_some_and(|key| key.starts_with(&cx.run().to_string()));
     Ok(records.iter().filter(|record| is_ours(record) && live(record)).count())
 }
-// ANCHOR_END: contract
 
 #[tokio::test]
 async fn refund_keeps_its_contract() {

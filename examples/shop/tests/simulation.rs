@@ -6,7 +6,6 @@ use payments::{FraudCheck, Payments};
 use shop::db::set_status;
 use shop::order::{Parcel, order};
 use shop::shipping::Carrier;
-// ANCHOR: simulation
 use typed_sagas::simulate::{End, explore};
 use typed_sagas::{Defaults, prelude::*};
 
@@ -55,4 +54,3 @@ fn is_settled(end: &End) -> bool {
     // The carrier refuses the piano, so only the book can ship.
     matches!((charged - refunded, labels.as_slice()), (0, []) | (1500, ["dispatched"]))
 }
-// ANCHOR_END: simulation

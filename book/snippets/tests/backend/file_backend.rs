@@ -11,9 +11,7 @@ use typed_sagas::store::backend::{
     Backend, Job, JobOutput, Load, Mutation, Query, Rows, SEARCHED_KINDS, Transaction, run_blocking,
 };
 use typed_sagas::store::working::Changes;
-use typed_sagas::store::{
-    Claim, Claimed, Clock, Lease, Refused, StoreError, StoreFuture, WorkerId,
-};
+use typed_sagas::store::{Claim, Claimed, Clock, Lease, Refused, StoreError, StoreFuture, WorkerId};
 
 /// Keeps runs in a SQLite file.
 pub struct FileBackend {
@@ -26,20 +24,13 @@ impl FileBackend {
     pub fn open(path: impl AsRef<Path>, clock: impl Clock) -> Result<FileBackend> {
         let connection = Connection::open(path)?;
         // With `synchronous = FULL`, a commit survives a power failure.
-        connection.execute_batch(
-            "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA foreign_keys = ON",
-        )?;
+        connection.execute_batch("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA foreign_keys = ON")?;
         connection.execute_batch(include_str!("schema.sql"))?;
         for kind in SEARCHED_KINDS {
-            let sql = format!(
-                "CREATE INDEX IF NOT EXISTS journal_{kind} ON journal (step) WHERE kind = '{kind}'"
-            );
+            let sql = format!("CREATE INDEX IF NOT EXISTS journal_{kind} ON journal (step) WHERE kind = '{kind}'");
             connection.execute_batch(&sql)?;
         }
-        Ok(FileBackend {
-            connection: Arc::new(Mutex::new(connection)),
-            clock: Arc::new(clock),
-        })
+        Ok(FileBackend { connection: Arc::new(Mutex::new(connection)), clock: Arc::new(clock) })
     }
     // ANCHOR_END: open
 
@@ -52,17 +43,12 @@ impl FileBackend {
         let task = tokio::task::spawn_blocking(move || {
             let mut connection = connection.lock().unwrap_or_else(PoisonError::into_inner);
             // After an error or a panic, dropping the transaction rolls it back.
-            let transaction =
-                connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-            let output = work(&mut Tx {
-                connection: &transaction,
-                now: clock.reading(),
-            })?;
+            let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+            let output = work(&mut Tx { connection: &transaction, now: clock.reading() })?;
             transaction.commit()?;
             Ok(output)
         });
-        task.await
-            .map_err(|error| StoreError::Unavailable(error.to_string()))?
+        task.await.map_err(|error| StoreError::Unavailable(error.to_string()))?
     }
     // ANCHOR_END: transaction
 }
@@ -73,45 +59,26 @@ impl Backend for FileBackend {
     }
 
     fn query(&self, query: Query) -> StoreFuture<'_, Rows> {
-        Box::pin(async {
-            Ok(self
-                .in_transaction(move |tx| query::query(tx, &query))
-                .await?)
-        })
+        Box::pin(async { Ok(self.in_transaction(move |tx| query::query(tx, &query)).await?) })
     }
 
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
-        Box::pin(async {
-            Ok(self
-                .in_transaction(move |tx| mutation::apply(tx, &mutation))
-                .await?)
-        })
+        Box::pin(async { Ok(self.in_transaction(move |tx| mutation::apply(tx, &mutation)).await?) })
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        Box::pin(async {
-            Ok(self
-                .in_transaction(move |tx| claim::claim(tx, &claim))
-                .await?)
-        })
+        Box::pin(async { Ok(self.in_transaction(move |tx| claim::claim(tx, &claim)).await?) })
     }
 
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
         let worker = worker.clone();
-        Box::pin(async move {
-            Ok(self
-                .in_transaction(move |tx| claim::renew(tx, &worker, lease))
-                .await?)
-        })
+        Box::pin(async move { Ok(self.in_transaction(move |tx| claim::renew(tx, &worker, lease)).await?) })
     }
 
     // ANCHOR: transact
     fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>> {
         Box::pin(async {
-            match self
-                .in_transaction(move |tx| run_blocking(job.run(tx)))
-                .await
-            {
+            match self.in_transaction(move |tx| run_blocking(job.run(tx))).await {
                 Ok(output) => Ok(Ok(output)),
                 Err(Error::Rejected(message)) => Ok(Err(Refused::Rejected(message))),
                 Err(Error::Store(error)) => Err(error),

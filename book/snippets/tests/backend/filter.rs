@@ -20,22 +20,14 @@ impl<'a> Filter<'a> {
 
     /// Requires `condition` to hold for one of `values`. `None` matches all rows, and an empty list matches none.
     /// SQLite limits the depth of an expression, so the statement fails with about 1,000 values.
-    pub fn any(
-        mut self,
-        condition: &str,
-        values: Option<impl IntoIterator<Item: ToColumns + 'a>>,
-    ) -> Filter<'a> {
+    pub fn any(mut self, condition: &str, values: Option<impl IntoIterator<Item: ToColumns + 'a>>) -> Filter<'a> {
         let Some(values) = values else { return self };
         let mut alternatives = Vec::new();
         for value in values {
             alternatives.push(condition);
             self.arguments.push(Box::new(value));
         }
-        let sql = if alternatives.is_empty() {
-            "FALSE".to_owned()
-        } else {
-            alternatives.join(" OR ")
-        };
+        let sql = if alternatives.is_empty() { "FALSE".to_owned() } else { alternatives.join(" OR ") };
         self.sql += &format!(" AND ({sql})");
         self
     }
@@ -49,9 +41,7 @@ impl fmt::Display for Filter<'_> {
 
 impl ToColumns for Filter<'_> {
     fn write(&self, out: &mut dyn ColumnWriter) {
-        self.arguments
-            .iter()
-            .for_each(|argument| argument.write(out));
+        self.arguments.iter().for_each(|argument| argument.write(out));
     }
 }
 
@@ -60,12 +50,10 @@ pub fn runs(query: &RunQuery) -> Filter<'_> {
     const TEXT: &str = "instr(lower(key), lower(?)) OR instr(lower(error), lower(?)) OR instr(lower(why), lower(?))";
     const REFERENCE: &str = "run IN (SELECT run FROM reviews
         WHERE CASE WHEN json_valid(last_failure) THEN last_failure ->> 'reference' END = ?)";
-    const LISTED: &str =
-        "CASE WHEN ended THEN state WHEN quarantined IS NOT NULL THEN 'quarantined'
+    const LISTED: &str = "CASE WHEN ended THEN state WHEN quarantined IS NOT NULL THEN 'quarantined'
         WHEN instr(why, ?) = 1 THEN 'paused' ELSE state END = ?";
     const OWNER: &str = "? IN (SELECT r.owner UNION SELECT owner FROM reviews WHERE run = r.run)";
-    const LABEL: &str =
-        "run IN (SELECT run FROM journal WHERE kind = 'labelled' AND step BETWEEN ? AND ?)";
+    const LABEL: &str = "run IN (SELECT run FROM journal WHERE kind = 'labelled' AND step BETWEEN ? AND ?)";
 
     // Without `..`, a new field is a compile error instead of a condition that is ignored.
     let RunFilter {
@@ -82,10 +70,7 @@ pub fn runs(query: &RunQuery) -> Filter<'_> {
         created_before,
         still_since,
     } = &query.filter;
-    let listed = query
-        .listed
-        .iter()
-        .map(|state| (ListedState::PAUSED_PREFIX, state.name()));
+    let listed = query.listed.iter().map(|state| (ListedState::PAUSED_PREFIX, state.name()));
     let filter = Filter::default()
         .any("state = ?", (!states.is_empty()).then_some(states))
         .when("saga = ?", saga.as_ref())
@@ -94,10 +79,7 @@ pub fn runs(query: &RunQuery) -> Filter<'_> {
         .when("key = ?", key.as_ref())
         .when("step = ?", step.as_ref())
         .when(TEXT, text.as_ref().map(|text| (text, text, text)))
-        .when(
-            "run IN (SELECT run FROM open_reviews WHERE reason = ?)",
-            *reason,
-        )
+        .when("run IN (SELECT run FROM open_reviews WHERE reason = ?)", *reason)
         .when(REFERENCE, reference.as_ref())
         .when("created >= ?", *created_from)
         .when("created < ?", *created_before)
@@ -105,21 +87,12 @@ pub fn runs(query: &RunQuery) -> Filter<'_> {
         .any(LISTED, (!query.listed.is_empty()).then_some(listed))
         .any("tenant = ?", query.access.tenants())
         .any(OWNER, query.access.owners());
-    query.labels.iter().fold(filter, |filter, label| {
-        filter.any(LABEL, Some(label.ranges()))
-    })
+    query.labels.iter().fold(filter, |filter, label| filter.any(LABEL, Some(label.ranges())))
 }
 
 /// Returns the conditions on the review `v`, its run `r` and its assignment `a`.
 pub fn reviews(query: &ReviewQuery) -> Filter<'_> {
-    let ReviewFilter {
-        settled,
-        run,
-        saga,
-        owner,
-        reason,
-        assignee,
-    } = &query.filter;
+    let ReviewFilter { settled, run, saga, owner, reason, assignee } = &query.filter;
     Filter::default()
         .when("? OR v.settled_at IS NULL", Some(settled))
         .when("v.run = ?", *run)
@@ -134,24 +107,11 @@ pub fn reviews(query: &ReviewQuery) -> Filter<'_> {
 
 /// Returns the conditions on the audit records that follow the number `after`.
 pub fn audit(filter: &AuditFilter, after: u64) -> Filter<'_> {
-    let AuditFilter {
-        run,
-        batch,
-        actor,
-        action,
-        newest_first,
-    } = filter;
+    let AuditFilter { run, batch, actor, action, newest_first } = filter;
     Filter::default()
         .when("run = ?", *run)
         .when("batch = ?", *batch)
         .when("actor = ?", actor.as_ref())
         .when("action = ?", action.as_ref())
-        .when(
-            if *newest_first {
-                "number < ?"
-            } else {
-                "number > ?"
-            },
-            Some(after),
-        )
+        .when(if *newest_first { "number < ?" } else { "number > ?" }, Some(after))
 }

@@ -21,16 +21,10 @@ pub fn store(tx: &Tx<'_>, changes: &Changes) -> Result<()> {
         tx.insert("INSERT INTO journal", &[entry])?;
     }
     for item in &changes.items {
-        tx.insert(
-            "INSERT INTO inbox (run, number, at, body, sender, note, kind, signal, once, taken)",
-            &[item],
-        )?;
+        tx.insert("INSERT INTO inbox (run, number, at, body, sender, note, kind, signal, once, taken)", &[item])?;
     }
     for (run, number, at) in &changes.taken {
-        tx.execute(
-            "UPDATE inbox SET taken = ? WHERE run = ? AND number = ?",
-            &[at, run, number],
-        )?;
+        tx.execute("UPDATE inbox SET taken = ? WHERE run = ? AND number = ?", &[at, run, number])?;
     }
     for review in &changes.reviews {
         tx.insert("REPLACE INTO reviews", &[review])?;
@@ -41,16 +35,8 @@ pub fn store(tx: &Tx<'_>, changes: &Changes) -> Result<()> {
 
 pub fn apply(tx: &Tx<'_>, mutation: &Mutation) -> Result<bool> {
     match mutation {
-        Mutation::EnrollWorker {
-            worker,
-            definitions,
-            lease,
-            retention,
-        } => {
-            tx.execute(
-                "DELETE FROM workers WHERE until < ?",
-                &[&tx.now.minus(*retention)],
-            )?;
+        Mutation::EnrollWorker { worker, definitions, lease, retention } => {
+            tx.execute("DELETE FROM workers WHERE until < ?", &[&tx.now.minus(*retention)])?;
             let sql = "INSERT INTO workers VALUES (?1, ?2, 0, 0, 0) ON CONFLICT DO UPDATE SET until = ?2, has_left = 0";
             tx.execute(sql, &[worker, &tx.now.plus(*lease)])?;
             tx.execute("DELETE FROM worker_definitions WHERE worker = ?", &[worker])?;
@@ -60,40 +46,21 @@ pub fn apply(tx: &Tx<'_>, mutation: &Mutation) -> Result<bool> {
         }
         // ANCHOR: apply
         Mutation::ReleaseWorker(worker) => {
-            tx.execute(
-                "UPDATE workers SET has_left = 1, until = min(until, ?) WHERE worker = ?",
-                &[&tx.now, worker],
-            )?;
-            tx.execute(
-                "UPDATE runs SET worker = NULL, due = ? WHERE worker = ?",
-                &[&tx.now, worker],
-            )?;
+            tx.execute("UPDATE workers SET has_left = 1, until = min(until, ?) WHERE worker = ?", &[&tx.now, worker])?;
+            tx.execute("UPDATE runs SET worker = NULL, due = ? WHERE worker = ?", &[&tx.now, worker])?;
         }
-        Mutation::PutAssignment(assignment) => {
-            tx.insert("REPLACE INTO assignments", &[assignment])?
-        }
+        Mutation::PutAssignment(assignment) => tx.insert("REPLACE INTO assignments", &[assignment])?,
         // ANCHOR_END: apply
         Mutation::SetClaimFigures(worker, figures) => {
-            tx.execute(
-                "UPDATE workers SET taken_over = ?, waited = ? WHERE worker = ?",
-                &[figures, worker],
-            )?;
+            tx.execute("UPDATE workers SET taken_over = ?, waited = ? WHERE worker = ?", &[figures, worker])?;
         }
         Mutation::PutDescriptions(descriptions) => {
             for description in descriptions {
                 tx.insert("REPLACE INTO descriptions", &[description])?;
             }
         }
-        Mutation::SwapRegister {
-            name,
-            expected,
-            value,
-        } => {
-            if tx
-                .select::<String>("SELECT value FROM registers WHERE name = ?", &[name])?
-                .pop()
-                != *expected
-            {
+        Mutation::SwapRegister { name, expected, value } => {
+            if tx.select::<String>("SELECT value FROM registers WHERE name = ?", &[name])?.pop() != *expected {
                 return Ok(false);
             }
             tx.execute("DELETE FROM registers WHERE name = ?", &[name])?;
@@ -107,36 +74,19 @@ pub fn apply(tx: &Tx<'_>, mutation: &Mutation) -> Result<bool> {
                 tx.insert("INSERT INTO registers", &[register])?;
             }
             for register in delete {
-                tx.execute(
-                    "DELETE FROM registers WHERE name = ? AND value = ?",
-                    &[register],
-                )?;
+                tx.execute("DELETE FROM registers WHERE name = ? AND value = ?", &[register])?;
             }
         }
 
         Mutation::QuarantineUndecodable(runs) => quarantine_undecodable(tx, runs)?,
         Mutation::RetireKeys(handovers) => {
-            for Handover {
-                ended, retired_key, ..
-            } in handovers
-            {
-                tx.execute(
-                    "UPDATE runs SET key = ? WHERE run = ?",
-                    &[retired_key, ended],
-                )?;
+            for Handover { ended, retired_key, .. } in handovers {
+                tx.execute("UPDATE runs SET key = ? WHERE run = ?", &[retired_key, ended])?;
             }
         }
         Mutation::HandOverInboxes(handovers) => {
-            for Handover {
-                ended,
-                next,
-                tenant,
-                key,
-                ..
-            } in handovers
-            {
-                let sql =
-                    "UPDATE inbox SET run = ? WHERE run = ? AND kind = 'signal' AND taken IS NULL";
+            for Handover { ended, next, tenant, key, .. } in handovers {
+                let sql = "UPDATE inbox SET run = ? WHERE run = ? AND kind = 'signal' AND taken IS NULL";
                 tx.execute(sql, &[next, ended])?;
                 let sql = "UPDATE inbox SET turn_tenant = ?, turn_key = ? WHERE run = ? AND once IS NOT NULL";
                 tx.execute(sql, &[tenant, key, ended])?;
@@ -144,8 +94,7 @@ pub fn apply(tx: &Tx<'_>, mutation: &Mutation) -> Result<bool> {
         }
         Mutation::ClearDeduplicationIds { run, numbers } => {
             for number in numbers {
-                let sql =
-                    "UPDATE inbox SET once = NULL, turn_key = NULL WHERE run = ? AND number = ?";
+                let sql = "UPDATE inbox SET once = NULL, turn_key = NULL WHERE run = ? AND number = ?";
                 tx.execute(sql, &[run, number])?;
             }
         }
@@ -164,14 +113,7 @@ pub fn apply(tx: &Tx<'_>, mutation: &Mutation) -> Result<bool> {
         }
 
         Mutation::ScheduleNotices(notices) => {
-            for NoticeSchedule {
-                run,
-                review,
-                due,
-                attempts,
-                ..
-            } in notices
-            {
+            for NoticeSchedule { run, review, due, attempts, .. } in notices {
                 let sql = "UPDATE reviews SET notify_at = ?, notify_attempts = ? WHERE run = ? AND review = ?";
                 tx.execute(sql, &[due, attempts, run, review])?;
             }
@@ -179,19 +121,9 @@ pub fn apply(tx: &Tx<'_>, mutation: &Mutation) -> Result<bool> {
         Mutation::AppendAudit(entry) => tx.insert("INSERT INTO audit", &[entry.as_ref()])?,
         Mutation::AddPause(pause) => tx.insert("INSERT OR IGNORE INTO pauses", &[pause])?,
         Mutation::DeletePause { saga, version } => {
-            tx.execute(
-                "DELETE FROM pauses WHERE saga = ? AND version = ?",
-                &[saga, version],
-            )?;
+            tx.execute("DELETE FROM pauses WHERE saga = ? AND version = ?", &[saga, version])?;
         }
-        Mutation::AddBatch(BatchRow {
-            frozen,
-            by,
-            at,
-            why,
-            stopped,
-            ..
-        }) => {
+        Mutation::AddBatch(BatchRow { frozen, by, at, why, stopped, .. }) => {
             tx.insert("INSERT INTO batches", &[frozen, by, at, why, stopped])?;
         }
         Mutation::StopBatch { batch, by, at } => {

@@ -186,9 +186,7 @@ pub fn query(tx: &Tx<'_>, query: &Query) -> Result<Rows> {
 }
 
 fn journal(tx: &Tx<'_>, run: &RunId, after: u64, limit: u32) -> Result<Vec<StoredEntry>> {
-    let sql = format!(
-        "SELECT {ENTRY} FROM journal j WHERE run = ? AND sequence > ? ORDER BY sequence LIMIT ?"
-    );
+    let sql = format!("SELECT {ENTRY} FROM journal j WHERE run = ? AND sequence > ? ORDER BY sequence LIMIT ?");
     tx.readable(&sql, &[run, &after, &limit])
 }
 
@@ -197,12 +195,7 @@ fn workers(tx: &Tx<'_>, grace: Duration) -> Result<Vec<WorkerRow>> {
     let sql = "SELECT * FROM workers WHERE until > ? ORDER BY worker";
     for (worker, until, claims) in tx.readable(sql, &[&tx.now.minus(grace)])? {
         let sql = "SELECT saga, version, fingerprint FROM worker_definitions WHERE worker = ? ORDER BY 1, 2, 3";
-        workers.push(WorkerRow {
-            definitions: tx.readable(sql, &[&worker])?,
-            worker,
-            until,
-            claims,
-        });
+        workers.push(WorkerRow { definitions: tx.readable(sql, &[&worker])?, worker, until, claims });
     }
     Ok(workers)
 }
@@ -210,17 +203,11 @@ fn workers(tx: &Tx<'_>, grace: Duration) -> Result<Vec<WorkerRow>> {
 fn health(tx: &Tx<'_>) -> Result<Health> {
     let in_state = |state: RunState| Ok((state, tx.count("runs WHERE state = ?", &[&state])?));
     Ok(Health {
-        runs: RunState::ALL
-            .into_iter()
-            .map(in_state)
-            .collect::<Result<_>>()?,
+        runs: RunState::ALL.into_iter().map(in_state).collect::<Result<_>>()?,
         due: tx.count("runs WHERE due <= ?", &[&tx.now])?,
         open_reviews: tx.count("open_reviews", &[])?,
         quarantined: tx.count("runs WHERE quarantined IS NOT NULL", &[])?,
         workers: tx.count("workers WHERE until > ?", &[&tx.now])?,
-        without_worker: tx.count(
-            &format!("runs r WHERE NOT ended AND NOT {HAS_WORKER}"),
-            &[&tx.now],
-        )?,
+        without_worker: tx.count(&format!("runs r WHERE NOT ended AND NOT {HAS_WORKER}"), &[&tx.now])?,
     })
 }

@@ -4,9 +4,7 @@ use rusqlite::types::{Value, ValueRef};
 use rusqlite::{Connection, ErrorCode, ParamsFromIter, params_from_iter};
 use typed_sagas::Timestamp;
 use typed_sagas::store::StoreError;
-use typed_sagas::store::backend::columns::{
-    ColumnReader, ColumnWriter, FromColumns, InvalidColumn, ToColumns,
-};
+use typed_sagas::store::backend::columns::{ColumnReader, ColumnWriter, FromColumns, InvalidColumn, ToColumns};
 
 // ANCHOR: columns
 struct Parameters(Vec<Value>);
@@ -46,9 +44,7 @@ type Arguments<'a> = &'a [&'a dyn ToColumns];
 
 fn columns(arguments: Arguments<'_>) -> Vec<Value> {
     let mut parameters = Parameters(Vec::new());
-    arguments
-        .iter()
-        .for_each(|argument| argument.write(&mut parameters));
+    arguments.iter().for_each(|argument| argument.write(&mut parameters));
     parameters.0
 }
 
@@ -65,47 +61,30 @@ pub struct Tx<'c> {
 impl Tx<'_> {
     /// Runs a statement, and returns whether it matched any row.
     pub fn execute(&self, sql: &str, arguments: Arguments<'_>) -> Result<bool> {
-        Ok(self
-            .connection
-            .prepare_cached(sql)?
-            .execute(bind(arguments))?
-            > 0)
+        Ok(self.connection.prepare_cached(sql)?.execute(bind(arguments))? > 0)
     }
 
     /// Completes a statement such as `INSERT INTO runs` with the values of one row, and runs it.
     pub fn insert(&self, start: &str, row: Arguments<'_>) -> Result<()> {
         let values = columns(row);
         let sql = format!("{start} VALUES ({})", vec!["?"; values.len()].join(", "));
-        self.connection
-            .prepare_cached(&sql)?
-            .execute(params_from_iter(values))?;
+        self.connection.prepare_cached(&sql)?.execute(params_from_iter(values))?;
         Ok(())
     }
 
     /// Returns all rows, or fails if one cannot be decoded.
     pub fn select<T: FromColumns>(&self, sql: &str, arguments: Arguments<'_>) -> Result<Vec<T>> {
-        self.decode(sql, arguments)?
-            .into_iter()
-            .map(|row| Ok(row?))
-            .collect()
+        self.decode(sql, arguments)?.into_iter().map(|row| Ok(row?)).collect()
     }
 
     /// Returns the rows that can be decoded, and logs the others.
     pub fn readable<T: FromColumns>(&self, sql: &str, arguments: Arguments<'_>) -> Result<Vec<T>> {
         let log = |cause: &InvalidColumn| tracing::warn!(sql, %cause, "skipping a row that cannot be read");
-        Ok(self
-            .decode(sql, arguments)?
-            .into_iter()
-            .filter_map(|row| row.inspect_err(log).ok())
-            .collect())
+        Ok(self.decode(sql, arguments)?.into_iter().filter_map(|row| row.inspect_err(log).ok()).collect())
     }
 
     /// Returns the result of decoding each row.
-    pub fn decode<T: FromColumns>(
-        &self,
-        sql: &str,
-        arguments: Arguments<'_>,
-    ) -> Result<Vec<Result<T, InvalidColumn>>> {
+    pub fn decode<T: FromColumns>(&self, sql: &str, arguments: Arguments<'_>) -> Result<Vec<Result<T, InvalidColumn>>> {
         let mut statement = self.connection.prepare_cached(sql)?;
         let rows = statement.query_map(bind(arguments), |row| Ok(T::from_row(&Row(row))))?;
         Ok(rows.collect::<Result<_, _>>()?)
@@ -113,22 +92,13 @@ impl Tx<'_> {
 
     /// Counts the rows of a `FROM` clause.
     pub fn count(&self, from: &str, arguments: Arguments<'_>) -> Result<u64> {
-        Ok(self
-            .select(&format!("SELECT count(*) FROM {from}"), arguments)?
-            .pop()
-            .unwrap_or(0))
+        Ok(self.select(&format!("SELECT count(*) FROM {from}"), arguments)?.pop().unwrap_or(0))
     }
 }
 
 /// Runs a query for each key, and concatenates the results. A database server would need `IN` lists instead.
 pub fn each<K, T>(keys: &[K], query: impl Fn(&K) -> Result<Vec<T>>) -> Result<Vec<T>> {
-    Ok(keys
-        .iter()
-        .map(query)
-        .collect::<Result<Vec<_>>>()?
-        .into_iter()
-        .flatten()
-        .collect())
+    Ok(keys.iter().map(query).collect::<Result<Vec<_>>>()?.into_iter().flatten().collect())
 }
 
 pub type Result<T, E = Error> = std::result::Result<T, E>;
@@ -146,9 +116,7 @@ pub enum Error {
 impl From<rusqlite::Error> for Error {
     fn from(error: rusqlite::Error) -> Error {
         match error.sqlite_error_code() {
-            Some(ErrorCode::ConstraintViolation | ErrorCode::TooBig) => {
-                Error::Rejected(error.to_string())
-            }
+            Some(ErrorCode::ConstraintViolation | ErrorCode::TooBig) => Error::Rejected(error.to_string()),
             _ => StoreError::Unavailable(error.to_string()).into(),
         }
     }

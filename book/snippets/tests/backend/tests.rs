@@ -9,9 +9,7 @@ use std::sync::Arc;
 use typed_sagas::store::backend::{Kernel, UNREADABLE_RETRY};
 use typed_sagas::store::conformance::requests::{definition, new_run};
 use typed_sagas::store::conformance::{self, Fresh};
-use typed_sagas::store::{
-    Claim, ManualClock, Page, Refused, Store, SystemClock, WorkerId, Write, Written,
-};
+use typed_sagas::store::{Claim, ManualClock, Page, Refused, Store, SystemClock, WorkerId, Write, Written};
 use typed_sagas::{Defaults, prelude::*};
 
 // ANCHOR: suite
@@ -56,13 +54,8 @@ async fn a_run_continues_after_the_file_is_reopened() -> Result<(), Box<dyn Erro
     let (folder, shop) = (tempfile::tempdir()?, Shop::default());
     let start = async || -> Result<Engine<Shop>, Box<dyn Error>> {
         // ANCHOR: engine
-        let store = Kernel::new(FileBackend::open(
-            folder.path().join("sagas.db"),
-            SystemClock,
-        )?);
-        let engine = Engine::builder(Arc::new(store), shop.clone())
-            .defaults(Defaults::V1)
-            .saga::<order>();
+        let store = Kernel::new(FileBackend::open(folder.path().join("sagas.db"), SystemClock)?);
+        let engine = Engine::builder(Arc::new(store), shop.clone()).defaults(Defaults::V1).saga::<order>();
         // ANCHOR_END: engine
         Ok(engine.settings(settings()).start().await?)
     };
@@ -83,8 +76,7 @@ async fn a_run_continues_after_the_file_is_reopened() -> Result<(), Box<dyn Erro
 }
 
 #[tokio::test]
-async fn a_rejected_write_is_rolled_back_and_the_others_are_committed() -> Result<(), Box<dyn Error>>
-{
+async fn a_rejected_write_is_rolled_back_and_the_others_are_committed() -> Result<(), Box<dyn Error>> {
     let folder = tempfile::tempdir()?;
     let path = folder.path().join("sagas.db");
     let store = Kernel::new(FileBackend::open(&path, SystemClock)?);
@@ -94,65 +86,29 @@ async fn a_rejected_write_is_rolled_back_and_the_others_are_committed() -> Resul
         BEGIN SELECT raise(ABORT, 'not this one'); END",
     )?;
 
-    let results = store
-        .commit(
-            ["bad", "good"]
-                .map(|key| Write::Create(new_run(key)))
-                .into(),
-        )
-        .await?;
-    assert!(
-        matches!(
-            results[..],
-            [Err(Refused::Rejected(_)), Ok(Written::Created { .. })]
-        ),
-        "{results:?}"
-    );
+    let results = store.commit(["bad", "good"].map(|key| Write::Create(new_run(key))).into()).await?;
+    assert!(matches!(results[..], [Err(Refused::Rejected(_)), Ok(Written::Created { .. })]), "{results:?}");
     assert_eq!(store.find("", "bad").await?, None);
     assert!(store.find("", "good").await?.is_some());
     Ok(())
 }
 
 #[tokio::test]
-async fn a_claim_quarantines_an_unreadable_run_and_takes_the_others() -> Result<(), Box<dyn Error>>
-{
+async fn a_claim_quarantines_an_unreadable_run_and_takes_the_others() -> Result<(), Box<dyn Error>> {
     let (folder, clock) = (tempfile::tempdir()?, ManualClock::at(Fresh::START));
     let path = folder.path().join("sagas.db");
     let store = Kernel::new(FileBackend::open(&path, clock.clone())?);
     let (bad, good) = (new_run("bad"), new_run("good"));
-    store
-        .commit(vec![
-            Write::Create(bad.clone()),
-            Write::Create(good.clone()),
-        ])
-        .await?;
-    Connection::open(&path)?
-        .execute_batch("UPDATE runs SET state = 'nonsense' WHERE key = 'bad'")?;
+    store.commit(vec![Write::Create(bad.clone()), Write::Create(good.clone())]).await?;
+    Connection::open(&path)?.execute_batch("UPDATE runs SET state = 'nonsense' WHERE key = 'bad'")?;
 
     // The second claim finds the row again, and must not reopen its review.
     for worker in ["first", "second"] {
-        let claimed = store
-            .claim(Claim::new(
-                WorkerId::fresh(worker),
-                seconds(20),
-                10,
-                vec![definition()],
-            ))
-            .await?;
-        assert_eq!(
-            Vec::from_iter(claimed.iter().map(|claimed| claimed.row.run)),
-            [good.run]
-        );
+        let claimed = store.claim(Claim::new(WorkerId::fresh(worker), seconds(20), 10, vec![definition()])).await?;
+        assert_eq!(Vec::from_iter(claimed.iter().map(|claimed| claimed.row.run)), [good.run]);
         let quarantined = store.quarantined(Page::first(10)).await?;
-        let found = Vec::from_iter(
-            quarantined
-                .iter()
-                .map(|row| (&row.run, &row.owner, row.since)),
-        );
-        assert_eq!(
-            found,
-            [(&bad.run.to_string(), &bad.owner, Some(Fresh::START))]
-        );
+        let found = Vec::from_iter(quarantined.iter().map(|row| (&row.run, &row.owner, row.since)));
+        assert_eq!(found, [(&bad.run.to_string(), &bad.owner, Some(Fresh::START))]);
         clock.advance(UNREADABLE_RETRY);
     }
     assert_eq!(store.notices(seconds(1), 10).await?.len(), 1);
@@ -165,20 +121,11 @@ async fn a_sweep_quarantines_an_unreadable_run_that_has_no_worker() -> Result<()
     let path = folder.path().join("sagas.db");
     let store = Kernel::new(FileBackend::open(&path, ManualClock::at(Fresh::START))?);
     let (bad, good) = (new_run("bad"), new_run("good"));
-    store
-        .commit(vec![
-            Write::Create(bad.clone()),
-            Write::Create(good.clone()),
-        ])
-        .await?;
-    Connection::open(&path)?
-        .execute_batch("UPDATE runs SET state = 'nonsense' WHERE key = 'bad'")?;
+    store.commit(vec![Write::Create(bad.clone()), Write::Create(good.clone())]).await?;
+    Connection::open(&path)?.execute_batch("UPDATE runs SET state = 'nonsense' WHERE key = 'bad'")?;
 
     assert_eq!(store.sweep(seconds(0), 10).await?, [good.run]);
     let notices = store.notices(seconds(1), 10).await?;
-    assert!(
-        notices.iter().any(|notice| notice.run == bad.run),
-        "{notices:?}"
-    );
+    assert!(notices.iter().any(|notice| notice.run == bad.run), "{notices:?}");
     Ok(())
 }
