@@ -79,8 +79,8 @@ fn visit_pages(workspace: &Workspace, mut visit: impl FnMut(&Path, &str, &str) -
         let updated = if path == root.join(packages::MAIN_README) {
             packages::main_readme(&read(&root.join("README.md"))?, Addresses::read(root)?.as_ref())
         } else {
-            let is_tutorial = path.starts_with(root.join(SOURCE).join("tutorial"));
-            let updated = page::update(&page, is_tutorial, |origin| source::lines(workspace, origin));
+            let is_compiled = path.starts_with(root.join(SOURCE).join("tutorial")) || is_rustdoc(&path);
+            let updated = page::update(&page, is_compiled, |origin| source::lines(workspace, origin));
             problems.extend(updated.problems.into_iter().map(|(line, message)| format!("{name}:{line}: {message}")));
             updated.text
         };
@@ -93,10 +93,14 @@ fn visit_pages(workspace: &Workspace, mut visit: impl FnMut(&Path, &str, &str) -
     Ok(problems)
 }
 
+/// Returns whether a crate includes this page in its API documentation.
+fn is_rustdoc(page: &Path) -> bool {
+    page.ancestors().any(|folder| folder.ends_with("src/docs"))
+}
+
 fn check_link(root: &Path, page: &Path, link: &links::Link<'_>) -> Option<String> {
-    let is_rustdoc = page.ancestors().any(|folder| folder.ends_with("src/docs"));
     let is_api = link.target.starts_with(links::API_SCHEME);
-    if is_rustdoc {
+    if is_rustdoc(page) {
         // rustdoc checks these links when the crate is built.
         None
     } else if is_api && page.starts_with(root.join(SOURCE)) {

@@ -3,7 +3,7 @@
 //! A snippet is a comment that names a source file, followed by a code block. Readers see only the block:
 //!
 //! ````markdown
-//! <!-- from book/snippets/src/lib.rs#reserve -->
+//! <!-- from examples/shop/src/order.rs#saga -->
 //! ```rust
 //! ..
 //! ```
@@ -29,14 +29,14 @@ pub(super) struct Updated {
 
 struct Fence {
     marker: String,
-    rust: bool,
+    is_unchecked_rust: bool,
     /// Whether the block's contents were already replaced from the source file.
     from_file: bool,
 }
 
-/// Replaces the contents of each snippet with the text that `source` returns. Only the tutorial may have other Rust
-/// blocks, because `cargo xtask tutorial` compiles them.
-pub(super) fn update(page: &str, is_tutorial: bool, source: impl Fn(Origin<'_>) -> Result<String, String>) -> Updated {
+/// Replaces the contents of each snippet with the text that `source` returns. A page may have other Rust blocks only
+/// if it `is_compiled` itself, as the tutorial and rustdoc are, and the block is not marked to be ignored.
+pub(super) fn update(page: &str, is_compiled: bool, source: impl Fn(Origin<'_>) -> Result<String, String>) -> Updated {
     let mut text = String::with_capacity(page.len());
     let mut problems = Vec::new();
     let mut named: Option<&str> = None;
@@ -67,7 +67,8 @@ pub(super) fn update(page: &str, is_tutorial: bool, source: impl Fn(Origin<'_>) 
                 }
                 code.iter().for_each(|code| text.push_str(code));
                 // If the source cannot be read, the block keeps its contents.
-                fence = Some(Fence { marker, rust: rust && origin.is_none(), from_file: code.is_some() });
+                let is_checked = origin.is_some() || (is_compiled && !trimmed.contains("ignore"));
+                fence = Some(Fence { marker, is_unchecked_rust: rust && !is_checked, from_file: code.is_some() });
             }
             Some(open) if marker.starts_with(&open.marker) && trimmed == marker => {
                 fence = None;
@@ -75,7 +76,7 @@ pub(super) fn update(page: &str, is_tutorial: bool, source: impl Fn(Origin<'_>) 
             }
             Some(open) if open.from_file => {}
             Some(open) => {
-                if open.rust && !is_tutorial && !trimmed.is_empty() {
+                if open.is_unchecked_rust && !trimmed.is_empty() {
                     problems
                         .push((number, "a Rust block must name the compiled file that it is copied from".to_owned()));
                 }
@@ -136,6 +137,7 @@ mod tests {
         assert_eq!(lines("```text\nfn free() {}\n```\n"), [0usize; 0]);
         assert_eq!(lines("```\nfn hidden() {}\n```\n"), [1]);
         assert_eq!(update("```rust\nfn in_the_tutorial() {}\n```\n", true, fake_source).problems, []);
+        assert_eq!(update("```rust,ignore\nfn in_rustdoc() {}\n```\n", true, fake_source).problems.len(), 1);
         let missing = "<!-- from gone -->\n```rust\nold\n```\n";
         assert_eq!((lines(missing), update(missing, false, fake_source).text.as_str()), (vec![2], missing));
     }

@@ -21,27 +21,18 @@ fn has_spelling(line: &str, spelling: &str) -> bool {
     line.match_indices(spelling).any(|(at, _)| !(spelling.starts_with(is_word) && line[..at].ends_with(is_word)))
 }
 
-/// Returns the places that use one of the spellings, outside the table of former names and the compiler's output.
+/// Returns the places that use one of the spellings, outside the table of former names.
 fn uses(spellings: &[impl AsRef<str>]) -> Vec<String> {
     let root = crate::workspace::root().unwrap();
     let files = [files_below(&root.join("book")), files_below(&root.join("examples")), vec![root.join("README.md")]];
     let mut found = Vec::new();
     for path in files.concat() {
-        // The page about the macros shows generated code.
-        if !path.extension().is_some_and(|it| it == "md" || it == "rs")
-            || path.ends_with("a-saga-through-the-macros.md")
-        {
+        if !path.extension().is_some_and(|it| it == "md" || it == "rs") {
             continue;
         }
         let text = std::fs::read_to_string(&path).unwrap();
-        let mut is_output = false;
-        for (index, line) in text.lines().take_while(|line| *line != "# Former names").enumerate() {
-            if line.starts_with("```") {
-                is_output = line == "```text" && path.starts_with(root.join("book/src/compiler"));
-            }
-            // One compiler case gives a property under both of its names.
-            let is_exempt = is_output || line.contains("no_undo, may_stay");
-            let used = spellings.iter().map(AsRef::as_ref).filter(|it| !is_exempt && has_spelling(line, it));
+        for (index, line) in text.lines().take_while(|line| *line != "## Former names").enumerate() {
+            let used = spellings.iter().map(AsRef::as_ref).filter(|it| has_spelling(line, it));
             found.extend(used.map(|spelling| format!("{}:{}: {spelling}", path.display(), index + 1)));
         }
     }
@@ -58,7 +49,7 @@ fn exported_types(source: &str, hidden: bool) -> BTreeSet<&str> {
 #[test]
 fn the_book_and_the_examples_use_no_former_name() {
     let found = uses(FORMER);
-    assert!(found.is_empty(), "see book/src/former-names.md:\n{}", found.join("\n"));
+    assert!(found.is_empty(), "see \"Former names\" in book/src/reference/attributes.md:\n{}", found.join("\n"));
 }
 
 #[test]

@@ -23,6 +23,9 @@ const GUIDE_PAGES: &[&str] = &[
     "Attributes",
 ];
 
+/// Last sections that [`GUIDE`] leaves out. One only links to the API documentation, and one would teach old names.
+const OMITTED_SECTIONS: &[&str] = &["\n## Exact rules\n", "\n## Former names\n"];
+
 const HEADER: &str = "\
 # typed-sagas
 
@@ -60,8 +63,8 @@ pub(super) fn guide(pages: &[Page<'_>]) -> Result<String> {
         let Some((_, text)) = pages.iter().find(|(chapter, _)| chapter.title == *title) else {
             return Err(format!("{GUIDE} includes the page \"{title}\", which the book does not have"));
         };
-        // That last section only links to the API documentation.
-        let text = text.split("\n## Exact rules\n").next().unwrap_or(text);
+        let end = OMITTED_SECTIONS.iter().filter_map(|heading| text.find(heading)).min();
+        let text = &text[..end.unwrap_or(text.len())];
         guide += &format!("\n{}", without_links(text));
     }
     Ok(guide)
