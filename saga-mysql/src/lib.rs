@@ -34,6 +34,7 @@ mod swaps;
 
 pub use isolation::IsolationLevel;
 pub use options::MySqlOptions;
+#[doc(no_inline)]
 pub use sqlx;
 pub use step_transaction::MySqlTransaction;
 pub use store::MySqlStore;

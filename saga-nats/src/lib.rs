@@ -10,6 +10,7 @@
 //! # }
 //! ```
 
+#[doc(no_inline)]
 pub use async_nats;
 
 use async_nats::{Client, HeaderMap};

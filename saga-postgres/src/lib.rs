@@ -73,6 +73,7 @@ use saga_connection::internal::escape;
 
 pub use options::PgOptions;
 pub use participant::Participant;
+#[doc(no_inline)]
 pub use sqlx;
 pub use step_transaction::PgTransaction;
 pub use store::PgStore;

@@ -60,6 +60,7 @@ pub use backup::{backup, restore};
 pub use instrument::instrument_connections;
 pub use options::SqliteOptions;
 pub use participant::Participant;
+#[doc(no_inline)]
 pub use rusqlite;
 pub use store::SqliteStore;
 pub use transaction::SqliteTransaction;

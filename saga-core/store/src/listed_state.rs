@@ -5,7 +5,7 @@ use saga_model::decide::{RunSummary, State};
 use serde::{Serialize, Serializer};
 use std::fmt;
 
-/// The state of a run in lists and filters. A quarantine or a pause takes the place of the stored [`State`], because
+/// The state of a run in lists and filters. A quarantine or a pause takes the place of the stored state, because
 /// such a run makes no progress whatever that state is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]

@@ -144,7 +144,7 @@ pub struct LoadedItem {
 /// The due time of a review's notice, and the number of attempts made to send it.
 pub type ToTell = (Timestamp, u32);
 
-/// Loaded rows and the changes made to them: see the [module](self). A refused request changes nothing.
+/// Loaded rows and the changes made to them. A refused request changes nothing.
 #[derive(Debug, Default)]
 pub struct WorkingSet {
     table: RunTable,

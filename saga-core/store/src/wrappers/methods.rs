@@ -1,6 +1,7 @@
 //! The table of the store traits' methods, from which all wrappers are generated.
 
 /// The names in the table's signatures. A module that uses `wrap_store!` imports all of them.
+#[doc(hidden)]
 pub mod signatures {
     pub use crate::audit::{AuditEntry, AuditFilter, AuditRecord};
     pub use crate::backend::OperationStore;

@@ -6,6 +6,7 @@
 
 mod methods;
 
+#[doc(hidden)]
 pub use methods::signatures;
 
 /// Implements the store traits for a type by forwarding them to a field that holds a
