@@ -1,5 +1,6 @@
 //! Checks that each link and image of the built site leads to a file, and each fragment to an element in that file.
 
+use super::api;
 use crate::book::{self, links};
 use crate::{Result, files};
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,13 +16,17 @@ pub(super) fn links(site: &Path) -> Result<()> {
         }
     }
     let ids = BTreeMap::from_iter(pages.iter().map(|(file, html)| (file, BTreeSet::from_iter(attributes(html, "id")))));
+    let api = site.join(api::FOLDER);
     let mut problems = BTreeSet::new();
     for (page, html) in &pages {
         for target in targets(html) {
             let (path, fragment) = target.split_once('#').unwrap_or((target, ""));
             let file = if path.is_empty() { page.clone() } else { links::resolve(page, path) };
             // A script resolves a range of lines in rustdoc's source listings, such as `#10-20`.
-            let needs_element = !fragment.is_empty() && !fragment.starts_with(|c: char| c.is_ascii_digit());
+            let is_line_range = fragment.starts_with(|c: char| c.is_ascii_digit());
+            // rustdoc links each method of an `impl` to the trait's page, even a method that is hidden there.
+            let is_between_api_pages = *page != file && page.starts_with(&api) && file.starts_with(&api);
+            let needs_element = !fragment.is_empty() && !is_line_range && !is_between_api_pages;
             let has_element = ids.get(&file).is_some_and(|ids| ids.contains(fragment));
             if !file.starts_with(site) || !file.is_file() || (needs_element && !has_element) {
                 problems.insert(format!("{}: `{target}` is broken", page.strip_prefix(site).unwrap_or(page).display()));
@@ -32,12 +37,13 @@ pub(super) fn links(site: &Path) -> Result<()> {
 }
 
 /// Returns the addresses of a page's links and images, except those on other hosts.
-fn targets(html: &str) -> Vec<&str> {
+pub(super) fn targets(html: &str) -> Vec<&str> {
+    let is_local = |target: &&str| !target.contains("://") && !target.starts_with("javascript:");
     let mut targets = Vec::new();
     for (tag, attribute) in [("<a ", "href"), ("<img ", "src")] {
         for (start, _) in html.match_indices(tag) {
             let element = html[start..].split('>').next().unwrap_or_default();
-            targets.extend(attributes(element, attribute).into_iter().filter(|target| !target.contains("://")));
+            targets.extend(attributes(element, attribute).into_iter().filter(is_local));
         }
     }
     targets

@@ -8,9 +8,9 @@
 //! | `llms.txt`, `saga-guide.md` | the files for coding assistants |
 
 mod api;
+mod api_pages;
 mod assistants;
 mod check;
-mod citations;
 mod listings;
 mod pages;
 
@@ -44,7 +44,9 @@ pub(crate) fn build(workspace: &Workspace) -> Result<()> {
 
     // mdBook copies the first page to the root without adjusting its links.
     files::write(&site.join("index.html"), &redirect(&home))?;
-    citations::copy_with_links(&rustdoc, &site, &chapters, &home)?;
+    api_pages::copy(&rustdoc, &site, &chapters, &home)?;
+    let (api_home, _) = api::resolve(&rustdoc, "typed_sagas")?;
+    files::write(&site.join(api::FOLDER).join("index.html"), &redirect(&api_home))?;
     write_for_assistants(workspace, &chapters, &source.join("src"), &site)?;
     check::links(&site)?;
     println!("  the site is in {}", site.join("index.html").display());
@@ -82,10 +84,11 @@ fn address(from: &Path, to: &Path) -> String {
     format!("{up}{}", parts.join("/"))
 }
 
+/// Returns an `index.html` that leads to a page below its folder.
 fn redirect(page: &Path) -> String {
     let page = address(Path::new("index.html"), page);
     format!(
         "<!DOCTYPE html>\n<meta charset=\"utf-8\">\n<meta http-equiv=\"refresh\" content=\"0; url={page}\">\n\
-         <title>Typed sagas</title>\n<a href=\"{page}\">The book</a>\n"
+         <title>Typed sagas</title>\n<a href=\"{page}\">Continue</a>\n"
     )
 }

@@ -1,18 +1,19 @@
-//! Links the API documentation to the book.
+//! Copies the API documentation into the site, and links it to the book.
 //!
 //! A doc comment cannot link to the book, because docs.rs shows the same comment without the book beside it. It cites a
 //! page by its title instead, as in `"Steps" in the book`. On the site, each such title becomes a link.
 
-use super::{address, api, rendered};
-use crate::book::contents::Chapter;
+use super::{address, api, check, rendered};
+use crate::book::{contents::Chapter, links};
 use crate::{Result, book, files};
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Opens the contents of each of rustdoc's pages.
 const CONTENTS: &str = "<div class=\"width-limiter\">";
 
 /// Copies rustdoc's output into the site. Each page also gets a link to `home`, the first page of the book.
-pub(super) fn copy_with_links(rustdoc: &Path, site: &Path, chapters: &[Chapter<'_>], home: &Path) -> Result<()> {
+pub(super) fn copy(rustdoc: &Path, site: &Path, chapters: &[Chapter<'_>], home: &Path) -> Result<()> {
     let mut problems = Vec::new();
     for file in files::files_below(rustdoc)? {
         let path = Path::new(api::FOLDER).join(file.strip_prefix(rustdoc).unwrap_or(&file));
@@ -20,12 +21,27 @@ pub(super) fn copy_with_links(rustdoc: &Path, site: &Path, chapters: &[Chapter<'
             files::copy(&file, &site.join(&path))?;
             continue;
         }
-        match with_links(&path, &files::read(&file)?, chapters, home) {
+        let html = without_dead_links(&file, &files::read(&file)?);
+        match with_links(&path, &html, chapters, home) {
             Ok(html) => files::create(&site.join(&path), html)?,
             Err(problem) => problems.push(format!("{}: {problem}", path.display())),
         }
     }
     book::fail_if_any(&problems)
+}
+
+/// Turns links to missing pages into plain text. A page can show text from another crate, such as the methods that
+/// `tracing` adds to every type, and rustdoc keeps the links of that text although their targets are not here. This
+/// hides no mistake in our own comments, because the stage `build` fails for a link that rustdoc cannot resolve.
+fn without_dead_links(file: &Path, html: &str) -> String {
+    let mut cleaned = html.to_owned();
+    for target in BTreeSet::from_iter(check::targets(html)) {
+        let path = target.split('#').next().unwrap_or_default();
+        if !path.is_empty() && !links::resolve(file, path).exists() {
+            cleaned = cleaned.replace(&format!(" href=\"{target}\""), "");
+        }
+    }
+    cleaned
 }
 
 fn with_links(page: &Path, html: &str, chapters: &[Chapter<'_>], home: &Path) -> Result<String> {
@@ -70,6 +86,16 @@ mod tests {
         let cited =
             "“No” means “<a href=\"../reference/command.html\">The <code>saga</code>\ncommand</a>” in the\nbook.";
         assert!(html.ends_with(cited), "{html}");
+    }
+
+    #[test]
+    fn only_a_link_to_a_missing_page_is_removed() {
+        let folder = tempfile::tempdir().unwrap();
+        let page = folder.path().join("a.html");
+        files::write(&page, "").unwrap();
+        let kept = r##"<a href="a.html#x">1</a><a href="#x">2</a><a href="https://example.org">3</a>"##;
+        let cleaned = without_dead_links(&page, &format!(r#"{kept}<a href="crate::Span">4</a>"#));
+        assert_eq!(cleaned, format!("{kept}<a>4</a>"));
     }
 
     #[test]
