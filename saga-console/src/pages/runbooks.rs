@@ -59,7 +59,7 @@ pub(crate) const REVIEW: Runbook = Runbook {
         "Read the review's question, and look the answer up at the service. Use the link, the key or the inputs on its page.",
         "Choose the decision that states what you have found. Its button says what the run does then.",
         "Give your evidence as the reason. If you cannot tell, decide nothing: add a note, or escalate the review.",
-        "Abandon a run only if no other decision fits. Its effects then remain, and you have to settle them by hand.",
+        "Abandon a run only if no other decision fits. Its effects then remain, and you have to correct them by hand.",
     ],
     book_page: "Decide a review",
 };
@@ -85,7 +85,7 @@ pub(crate) const QUARANTINE: Runbook = Runbook {
         "If no worker has the run's saga version, start one that does. The run then continues.",
         "If its journal does not match the code, deploy code that can replay it. The engine tries again by itself.",
         "If the run keeps crashing its worker, fix the cause, and retry the run from its review.",
-        "As a last resort, abandon the run. Its review lists the effects that you must then settle by hand.",
+        "As a last resort, abandon the run. Its review lists the effects that you must then correct by hand.",
     ],
     book_page: "Decide a review",
 };

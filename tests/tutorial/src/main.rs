@@ -16,9 +16,6 @@ use saga_cluster::{Cluster, Port};
 use std::fs::read_to_string;
 use std::path::Path;
 
-/// The pages of the tutorial that show excerpts from the examples, and have no instructions.
-const TOURS: [&str; 2] = ["tutorial/the-shop-example.md", "tutorial/add-it-to-an-existing-service.md"];
-
 #[tokio::main]
 async fn main() -> Result<()> {
     let arguments = std::env::args_os().skip(1).map(std::path::absolute).collect::<Result<Vec<_>, _>>()?;
@@ -45,8 +42,7 @@ async fn main() -> Result<()> {
 /// Follows all pages, in the order of the summary. A wrong output does not stop it, so that one run reports them all.
 async fn follow(reader: &mut Reader, book: &Path, replacements: &[(String, String)]) -> Result<()> {
     let summary = read_to_string(book.join("SUMMARY.md"))?;
-    let has_instructions = |link: &&str| link.starts_with("tutorial/") && !TOURS.contains(link);
-    let pages: Vec<&str> = summary.split(['(', ')']).filter(has_instructions).collect();
+    let pages: Vec<&str> = summary.split(['(', ')']).filter(|link| link.starts_with("tutorial/")).collect();
     ensure!(!pages.is_empty(), "SUMMARY.md lists no page of the tutorial");
     let mut mismatches = 0;
     for name in pages {

@@ -63,8 +63,7 @@ macro_rules! codes {
 const COMPARISON: Advice = Advice {
     question: "Do the services' records agree with this run?",
     look_up: "all effects of the run, and of the runs that it starts",
-    decide: "`retry` if none was undone unless the journal says so, and each is in the journal or is one that the run is \
-             sure to repeat",
+    decide: "`retry` only if two things hold. Every effect that was undone is also undone in the journal. And every effect is in the journal, or the run is sure to repeat it",
 };
 
 codes! {
@@ -103,7 +102,7 @@ codes! {
     TypeChanged = "type_changed", reserved, "would get other values after a deploy than its earlier attempt had",
         ask: "Would the deployed code send the same request as before?",
         look_up: "whether the field in the message affects the request, and whether the effect exists",
-        decide: "`retry` or `verify` if it does not, or if the earlier code is back. Otherwise mark the step";
+        decide: "`retry` or `verify` if that field does not affect the request, or if you have deployed the earlier code again. Otherwise mark the step";
     BreakerOpen = "breaker_open", reserved, "has waited at its circuit breaker for `max_wait`",
         ask: "Can this run wait until the service is back?",
         look_up: "whether the service is back",
@@ -122,7 +121,7 @@ codes! {
     ChildAbandoned = "child_abandoned", shared, "has a child that a person has abandoned",
         ask: "Which effects has the abandoned child left?",
         look_up: "the effects that the child has left",
-        decide: "settle those by hand, and mark the call";
+        decide: "correct those by hand, and mark the call";
 
     // The body and its declarations.
     BodyStuck = "body_stuck", reserved, "has a body that panics, or uses the evidence of an undone step",
@@ -140,11 +139,11 @@ codes! {
     UndoAfterPivot = "undo_after_pivot", reserved, "calls `undo` after its pivot",
         ask: "Is a fix for the saga deployed?",
         look_up: "the bug in the body. The undo was not sent",
-        decide: "deploy a fix, and `retry`. Or settle the run by hand, and `abandon` it";
+        decide: "deploy a fix, and `retry`. Or correct the run's effects by hand, and `abandon` it";
     ErrAfterPivot = "err_after_pivot", reserved, "returns an error after its pivot",
         ask: "Can a fixed saga finish this run?",
         look_up: "the error, and the steps that are still to do",
-        decide: "deploy a fix, and `retry`. Or settle the run by hand, and `abandon` it";
+        decide: "deploy a fix, and `retry`. Or correct the run's effects by hand, and `abandon` it";
     EffectLeftOver = "effect_left_over", reserved, "would complete with an effect that must not remain",
         ask: "May this step's effect remain?",
         look_up: "whether anything relies on that effect",
@@ -156,7 +155,7 @@ codes! {
     KeyHeld = "key_held", reserved, "has waited too long for its `exclusive` key",
         ask: "Will the run that holds the key end by itself?",
         look_up: "the holder, which the message names",
-        decide: "let the holder end. The run then continues, but needs `retry` if the review is taken. In a deadlock, `compensate` one waiting run";
+        decide: "let the holder end. The run then continues, but needs `retry` if the review is assigned. In a deadlock, `compensate` one waiting run";
     JournalLimit = "journal_limit", reserved, "has reached the limit of its journal",
         ask: "Is this run in an endless loop?",
         look_up: "whether the body is in an endless loop",
