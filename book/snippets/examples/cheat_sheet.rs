@@ -16,8 +16,13 @@ async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
     cx.env().warehouse.release(cx.effect_key()).await
 }
 
-// The refund needs the payment's ID, so a check finds it after a lost reply. `once` allows one payment for each order.
-#[step(compensable(undo = refund, needs = output), verifiable(check = find_payment), idempotent(key), once(payment = order))]
+// The refund needs the payment's ID, so a check finds it after a lost reply.
+#[step(
+    compensable(undo = refund, needs = output),
+    verifiable(check = find_payment),
+    idempotent(key),
+    once(payment = order) // one payment for each order, across all runs
+)]
 async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
     cx.env().payments.charge(cx.key(), order, cents).await
 }

@@ -27,9 +27,9 @@ pub async fn deliver(cx: &mut Saga, order: String, email: String) -> Result<(), 
 
 // ANCHOR: after_undo
 #[saga(version = 1, owner = "shop", after_undo = |_reason, error| apologize(email, error))]
-pub async fn preorder(cx: &mut Saga, item: String, email: String) -> Result<(), StepError<ApiError>> {
-    reserve(cx, &item).await?;
-    charge(cx, &email, 1_500).await?;
+pub async fn preorder(cx: &mut Saga, order: String, email: String) -> Result<(), StepError<ApiError>> {
+    reserve(cx, "book").await?;
+    charge(cx, &order, 1_500).await?;
     Ok(())
 }
 
@@ -114,7 +114,7 @@ mod tests {
         let (store, shop) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Shop::default());
         let engine = Engine::builder(store, shop.clone()).saga::<preorder>().saga::<apologize>().start().await?;
         shop.mock.script("charge", &[Act::Refuse]);
-        let run = engine.start(preorder("book".to_owned(), "anna".to_owned())).await?;
+        let run = engine.start(preorder("order-1".to_owned(), "anna".to_owned())).await?;
         assert!(matches!(run.outcome().await?, RunOutcome::Refused(_)));
         let apology = engine.find::<apologize>(&format!("{}:after_undo:apologize", run.id())).await?;
         assert_eq!(apology.ok_or("the apology did not start")?.outcome().await?, RunOutcome::Completed(()));
