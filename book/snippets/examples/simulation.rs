@@ -143,3 +143,45 @@ async fn a_new_key_in_each_attempt_charges_twice() {
     assert!(found.fault.ends_with("live charges\n  left: 2\n right: 1"), "{found}");
     assert!(found.schedule.ends_with("1=die-after"), "{found}");
 }
+
+/// Steps whose client is not HTTP, so the test uses no proxy.
+mod in_process {
+    use book_snippets::{ApiError, ReservationId, Shop};
+    use typed_sagas::simulate::explore;
+    use typed_sagas::{Defaults, prelude::*};
+
+    #[step(compensable(undo = release(is_forgetful)), idempotent(key))]
+    async fn reserve(cx: &StepCx<Shop>, is_forgetful: bool) -> Result<ReservationId, ApiError> {
+        cx.env().warehouse.reserve(cx.key(), &format!("forgetful: {is_forgetful}")).await
+    }
+
+    async fn release(cx: &UndoCx<Shop>, is_forgetful: bool) -> Result<(), ApiError> {
+        if is_forgetful { Ok(()) } else { cx.env().warehouse.release(cx.effect_key()).await }
+    }
+
+    #[saga(version = 1, owner = "shop")]
+    async fn order(cx: &mut Saga, is_forgetful: bool) -> Result<(), PlainFailure> {
+        reserve(cx, is_forgetful).await?;
+        sleep(cx, days(1)).await;
+        Ok(())
+    }
+
+    #[tokio::test]
+    async fn a_wrong_undo_is_found_without_a_proxy() {
+        for is_forgetful in [false, true] {
+            let simulation = explore(move || order(is_forgetful)).real_environment(
+                async |_network| (Shop::default(), ()),
+                async |shop, (), end| {
+                    if !end.needs_person() {
+                        let expected = usize::from(end.state == RunState::Completed);
+                        assert_eq!(shop.mock.effects().len(), expected, "reservations");
+                    }
+                },
+            );
+            match simulation.defaults(Defaults::V1).run_async().await {
+                Ok(summary) => assert!(!is_forgetful && summary.untested.is_empty(), "{summary}"),
+                Err(found) => assert!(is_forgetful && found.fault.contains("reservations"), "{found}"),
+            }
+        }
+    }
+}

@@ -30,6 +30,7 @@ pub async fn deliver(cx: &mut Saga, order: String, email: String) -> Result<(), 
 pub async fn preorder(cx: &mut Saga, order: String, email: String) -> Result<(), StepError<ApiError>> {
     reserve(cx, "book").await?;
     charge(cx, &order, 1_500).await?;
+    send_mail(cx, &email, "Your book is reserved.").await.ok();
     Ok(())
 }
 

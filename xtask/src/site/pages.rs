@@ -26,8 +26,11 @@ pub(super) fn prepare(root: &Path, summary: &str, rustdoc: &Path, output: &Path)
         let copy = output.join("src").join(site.path_of(&file));
         if is_image(&file) {
             files::copy(&file, &copy)?;
-        } else {
+        } else if is_markdown(&file) {
             files::create(&copy, site.page(&file)?)?;
+        } else {
+            files::create(&copy, listing(&site.name_of(&file), &file)?)?;
+            files::copy(&file, &copy.with_extension(""))?;
         }
         pending.append(&mut site.linked);
     }
@@ -63,11 +66,7 @@ impl Site<'_> {
     }
 
     fn page(&mut self, file: &Path) -> Result<String> {
-        let text = files::read(file)?;
-        if !is_markdown(file) {
-            return Ok(format!("# `{}`\n\n{}", self.name_of(file), listings::code_block(file, &text)));
-        }
-        let text = listings::with_compiler_cases(file, &text)?;
+        let text = listings::with_compiler_cases(file, &files::read(file)?)?;
         let lines = text.split_inclusive('\n').filter(|line| !line.starts_with("<!-- from "));
         Ok(links::rewrite(&String::from_iter(lines), |link| self.link(file, link)))
     }
@@ -92,6 +91,12 @@ impl Site<'_> {
         self.linked.push(file);
         link.with_target(&target)
     }
+}
+
+/// Returns the page for a source file. The file itself is beside it, for readers who want to copy it.
+fn listing(name: &str, file: &Path) -> Result<String> {
+    let raw = file.file_name().unwrap_or_default().display();
+    Ok(format!("# `{name}`\n\n[The plain file]({raw})\n\n{}", listings::code_block(file, &files::read(file)?)))
 }
 
 fn is_image(file: &Path) -> bool {
@@ -128,6 +133,7 @@ mod tests {
         let expected = "[Code](../../repository/shop/main.rs.md), all, [back](../../write/steps.md#undos)";
         assert_eq!(read("repository/shop/README.md"), expected);
         assert!(read("repository/shop/main.rs.md").contains("```rust\nfn main() {}\n```"));
+        assert_eq!(read("repository/shop/main.rs"), "fn main() {}\n");
         assert!(read("SUMMARY.md").contains("(repository/shop/main.rs.md)"));
     }
 
