@@ -1,7 +1,7 @@
 //! An in-memory stand-in for a remote service, with scripted failures. It does not depend on the engine.
 
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use typed_sagas::Failure;
 
@@ -53,6 +53,8 @@ struct State {
     scripts: HashMap<&'static str, VecDeque<Act>>,
     sent: Vec<&'static str>,
     effects: BTreeMap<String, Effect>,
+    /// The keys that have created an effect, even if it has since been removed.
+    used_keys: HashSet<String>,
 }
 
 #[derive(Debug)]
@@ -96,7 +98,9 @@ impl Mock {
     pub async fn post(&self, operation: &'static str, key: &str, body: &str) -> Result<u64, ApiError> {
         let create = |state: &mut State| {
             let effect = Effect { operation, request: state.sent.len() as u64, body: body.to_owned() };
-            state.effects.entry(key.to_owned()).or_insert(effect);
+            if state.used_keys.insert(key.to_owned()) {
+                state.effects.insert(key.to_owned(), effect);
+            }
         };
         self.call(operation, create).await
     }
