@@ -120,6 +120,15 @@ pub(crate) fn resolve(page: &Path, relative: &str) -> PathBuf {
     resolved
 }
 
+/// Returns the path under which the site has a file of the book: a page becomes HTML, and an image stays as it is.
+pub(crate) fn rendered(file: &Path) -> PathBuf {
+    if is_markdown(file) { file.with_extension("html") } else { file.to_owned() }
+}
+
+pub(crate) fn is_markdown(file: &Path) -> bool {
+    file.extension().is_some_and(|extension| extension == "md")
+}
+
 /// Returns the anchor that git hosts and mdBook generate for a heading.
 pub(super) fn slug(heading: &str) -> String {
     let text = heading.trim_start_matches('#').trim().to_lowercase();

@@ -136,7 +136,7 @@ fn pages(folder: &Path) -> Result<Vec<PathBuf>> {
     let frozen = folder.join(FROZEN_PROGRAMS);
     let is_frozen = |path: &Path| path.starts_with(&frozen) && path.parent() != Some(&frozen);
     let mut pages = files_below(folder)?;
-    pages.retain(|path| path.extension().is_some_and(|extension| extension == "md") && !is_frozen(path));
+    pages.retain(|path| links::is_markdown(path) && !is_frozen(path));
     Ok(pages)
 }
 

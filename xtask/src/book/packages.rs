@@ -30,7 +30,7 @@ pub(super) fn main_readme(readme: &str, addresses: Option<&Addresses>) -> String
 fn absolute(link: &Link<'_>, addresses: &Addresses) -> String {
     let (file, fragment) = link.destination(Path::new("README.md"));
     match file.strip_prefix(SOURCE) {
-        Ok(page) => format!("{}/{}{fragment}", addresses.site, crate::site::rendered(page).display()),
+        Ok(page) => format!("{}/{}{fragment}", addresses.site, links::rendered(page).display()),
         Err(_) => format!("{}/blob/HEAD/{}{fragment}", addresses.repository, file.display()),
     }
 }

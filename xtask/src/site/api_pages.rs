@@ -3,7 +3,7 @@
 //! A doc comment cannot link to the book, because docs.rs shows the same comment without the book beside it. It cites a
 //! page by its title instead, as in `"Steps" in the book`. On the site, each such title becomes a link.
 
-use super::{address, api, check, rendered};
+use super::{address, api, check};
 use crate::book::{contents::Chapter, links};
 use crate::{Result, book, files};
 use std::collections::BTreeSet;
@@ -55,7 +55,7 @@ fn with_links(page: &Path, html: &str, chapters: &[Chapter<'_>], home: &Path) ->
         let is_citation = after.split_whitespace().take(3).collect::<Vec<_>>().join(" ").starts_with("in the book");
         match before.rsplit_once('“') {
             Some((text, title)) if is_citation => {
-                let target = address(page, &rendered(Path::new(cited(title, chapters)?.path)));
+                let target = address(page, &links::rendered(Path::new(cited(title, chapters)?.path)));
                 linked += &format!("{text}“<a href=\"{target}\">{title}</a>”");
             }
             _ => linked += &format!("{before}”"),

@@ -16,12 +16,13 @@ mod pages;
 
 use crate::addresses::Addresses;
 use crate::book::contents::{self, Chapter};
+use crate::book::links::{is_markdown, rendered};
 use crate::command::run_command;
 use crate::tools::Tool;
 use crate::tools::crates::MDBOOK;
 use crate::workspace::Workspace;
 use crate::{Result, book, files};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// The programs that [`build`] starts.
 pub(crate) const NEEDS: &[Tool] = &[Tool::Crate(&MDBOOK)];
@@ -66,15 +67,6 @@ fn write_for_assistants(workspace: &Workspace, chapters: &[Chapter<'_>], source:
     let addresses = Addresses::read(&workspace.root)?;
     files::write(&site.join("llms.txt"), &assistants::index(&pages, addresses.as_ref()))?;
     files::write(&site.join(assistants::GUIDE), &assistants::guide(&pages)?)
-}
-
-/// Returns the path under which the site has a file of the book: a page becomes HTML, and an image stays as it is.
-pub(crate) fn rendered(file: &Path) -> PathBuf {
-    if is_markdown(file) { file.with_extension("html") } else { file.to_owned() }
-}
-
-fn is_markdown(file: &Path) -> bool {
-    file.extension().is_some_and(|extension| extension == "md")
 }
 
 /// Returns the relative address from one file of the site to another. Both paths start at the site's root.

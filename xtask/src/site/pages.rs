@@ -1,7 +1,7 @@
 //! Prepares the source that mdBook renders: the book's pages, and a page for each other file that they link to.
 
-use super::{address, api, is_markdown, listings};
-use crate::book::links::{self, API_SCHEME, Link};
+use super::{address, api, listings};
+use crate::book::links::{self, API_SCHEME, Link, is_markdown};
 use crate::book::{self, SOURCE};
 use crate::{Result, files};
 use std::collections::BTreeSet;
