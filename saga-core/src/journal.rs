@@ -2,6 +2,9 @@
 //!
 //! The engine, the simulator and the console all fold each [`Entry`] into a [`Run`] with the same code. All times come
 //! from the timestamps that the store wrote with the entries.
+//!
+//! Entries are numbered without gaps. Each kind of entry that is newer than journal format 1 names the format that
+//! introduced it.
 
 pub use crate::legacy::SET_ASIDE;
 #[doc(hidden)]

@@ -42,7 +42,7 @@ pub struct StartRun<S> {
 pub struct StartOptions {
     /// The tenant; `None` for a run without one.
     pub tenant: Option<String>,
-    /// The idempotency key. It defaults to the run's ID.
+    /// The run key. It defaults to the run's ID.
     pub key: Option<String>,
     /// The delay of the body; `None` to start at once.
     pub delay: Option<Delay>,

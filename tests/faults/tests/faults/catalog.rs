@@ -1,4 +1,4 @@
-//! Consistency checks for the fault list, and the generator of its page in the book.
+//! Consistency checks for the fault list, and the generator of its README.
 //!
 //! `UPDATE_GOLDENS=1`, which `cargo xtask bless` sets, rewrites the page.
 
@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-/// The fault lists, with their headings in the book.
+/// The fault lists, with their headings in the README.
 const SUBJECTS: &[(&str, &[Fault])] = &[
     ("Cancellation", crate::cancel::FAULTS),
     ("Late and partial effects", crate::late_effects::FAULTS),

@@ -14,9 +14,6 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// An entry in a run's journal.
-///
-/// Entries are numbered without gaps, and stamped by the store's clock. Each kind of entry that is newer than journal
-/// format 1 names the format that introduced it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
