@@ -390,6 +390,12 @@ impl World {
         self.0.locked().change_all(key, |effect| effect.count = 0);
     }
 
+    /// Removes the effect of a request and any record of its undo, as the restore of a database does.
+    pub(crate) fn erase(&self, key: &str) {
+        self.lose(key);
+        self.0.locked().change_all(key, |effect| effect.reverted = false);
+    }
+
     /// Recreates a lost effect, unless it has been reverted.
     pub(crate) fn restore(&self, key: &str) {
         let mut ledger = self.0.locked();

@@ -20,6 +20,7 @@ mod lookups;
 mod namesakes;
 mod partial_failures;
 mod record_ids;
+mod restored_tables;
 mod restores;
 mod sampling;
 mod server_change;

@@ -28,9 +28,9 @@ use saga_engine::{Client, ClientError};
 use saga_model::contract::Defaults;
 use saga_model::decide::is_protected_by_its_check;
 use saga_model::definition::Definition;
-use saga_model::journal::{Decision, Phase};
+use saga_model::journal::{Decision, Phase, Run};
 use saga_model::recovery::{Concern, PROPAGATION, Recovery};
-use saga_model::run::Timestamp;
+use saga_model::run::{CallNumber, Timestamp};
 use saga_store::backend::Operation;
 use saga_store::known_server::{KnownServer, ServerChange};
 use saga_store::registers::families::KNOWN_SERVER;
@@ -124,12 +124,15 @@ fn reset_record(context: &Context) {
     *record = Record { faults, attempt_starts, has_direct_claims, jumped_to, ..Record::default() };
 }
 
-/// The effects of transactional steps are in the database, so a restore erases them too.
+/// The effects of transactional steps are in the database, so a restore erases them too. That includes the steps on the
+/// application's own connection, whose tables are backed up together with the store.
 fn remove_transactional_effects(context: &Context, runs: &Runs) {
     for run in runs.iter() {
         for (call, step) in run.steps() {
             if step.transactional && step.child.is_none() {
                 context.world.lose(&context.world_key(run, call));
+            } else if has_barrier_row(context, run, call) {
+                context.world.erase(&context.world_key(run, call));
             }
         }
     }
@@ -139,11 +142,16 @@ fn remove_transactional_effects(context: &Context, runs: &Runs) {
 fn add_transactional_effects(context: &Context, restored: &Runs) {
     for run in restored.iter() {
         for (call, step) in run.steps() {
-            if step.transactional && step.output().is_some() && step.undone.is_none() {
+            let is_in_the_database = step.transactional || has_barrier_row(context, run, call);
+            if is_in_the_database && step.output().is_some() && step.undone.is_none() {
                 context.world.add(&context.world_key(run, call));
             }
         }
     }
+}
+
+fn has_barrier_row(context: &Context, run: &Run, call: CallNumber) -> bool {
+    context.contract(run, call).is_some_and(|step| step.writes_in_a_transaction() && !step.is_transactional())
 }
 
 /// Chooses how the operator starts the recovery, and stores it. If it starts late or with an unaware worker,

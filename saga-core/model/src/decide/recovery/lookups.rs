@@ -105,5 +105,7 @@ pub(crate) fn vouch_for_outcome(at: &Situation<'_>, state: &CatchUp, completes: 
 
 fn would_show_an_unwind(at: &Situation<'_>, call: CallNumber) -> bool {
     let contract = at.run.step(call).and_then(|step| at.definition.step(&step.step));
-    contract.is_some_and(|contract| contract.is_compensable() && contract.detects_undo())
+    contract.is_some_and(|contract| {
+        contract.is_compensable() && contract.detects_undo() && contract.check_sees_lost_period()
+    })
 }

@@ -5,7 +5,7 @@
 //! The saga's definition is a graph with a node for each place in the body that makes a call. The functions here start
 //! at the run's calls, follow that graph, and return the nodes with an effect. An empty set means that nothing is at risk.
 
-use crate::contract::Idempotency;
+use crate::contract::{Idempotency, StepContract};
 use crate::decide::Situation;
 use crate::decide::inputs::lost_inputs;
 use crate::definition::{Definition, Follow, NodeKind, NodeSet, On};
@@ -36,7 +36,7 @@ pub(super) fn ends_at(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> 
     let definition = at.definition;
     let nodes = nodes_of(at, call);
     let Some(contract) = at.run.step(call).and_then(|step| definition.step(&step.step)) else { return false };
-    if contract.is_read_only() || definition.may_be_concurrent(nodes) || !after_failure(at, call).is_empty() {
+    if !can_be_ruled_out(contract) || definition.may_be_concurrent(nodes) || !after_failure(at, call).is_empty() {
         return false;
     }
     // The lost execution may have had the effect, and undone it. Only an unwind removes the later ones too.
@@ -50,6 +50,11 @@ pub(super) fn ends_at(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> 
         has_choice || !after_other_outcome(at, state, earlier).is_empty()
     };
     !at.run.untrusted_results().iter().any(|earlier| *earlier < call && has_other_way(*earlier))
+}
+
+/// Returns whether a check that finds no effect of this step says anything about the lost execution.
+fn can_be_ruled_out(contract: &StepContract) -> bool {
+    !contract.is_read_only() && contract.check_sees_lost_period()
 }
 
 /// Returns whether a child cannot have completed in the lost execution, given that this step has no effect.
@@ -102,7 +107,7 @@ pub(super) fn after_success(at: &Situation<'_>, call: CallNumber, step: &StepSta
     let nodes = nodes_of(at, call);
     let later_effects = effects_after(at, nodes, Follow::Done);
     if let Some(contract) = definition.step(&step.step)
-        && !contract.is_read_only()
+        && can_be_ruled_out(contract)
         && step.check.look == Some(Look::NotApplied)
     {
         // A check has found no effect, and no undo can have removed one. So the step never succeeded.
@@ -116,7 +121,8 @@ pub(super) fn after_success(at: &Situation<'_>, call: CallNumber, step: &StepSta
     }
     // Nothing has looked for the step's own effect. A transactional one is gone, but its outbox messages may be out.
     let was_never_sent = step.forward.started == 0 && step.child.is_none();
-    if step.transactional || was_never_sent {
+    let is_transactional = definition.step(&step.step).is_some_and(StepContract::writes_in_a_transaction);
+    if is_transactional || was_never_sent {
         return later_effects.or(nodes.and(definition.effects()));
     }
     later_effects

@@ -108,7 +108,13 @@ fn may_have_undone_anything(at: &Situation<'_>, state: &CatchUp) -> bool {
 /// An unwind would have removed every effect from before the loss, so one that still exists rules it out.
 pub(super) fn is_unwind_ruled_out(at: &Situation<'_>, state: &CatchUp) -> bool {
     let before_the_loss = &at.run.settled_calls()[..state.shared_results];
-    state.has_pivot || before_the_loss.iter().any(|call| state.confirmed.contains(call))
+    let has_survived = |call: &CallNumber| state.confirmed.contains(call) && check_sees_lost_period(at, *call);
+    state.has_pivot || before_the_loss.iter().any(has_survived)
+}
+
+fn check_sees_lost_period(at: &Situation<'_>, call: CallNumber) -> bool {
+    let contract = at.run.step(call).and_then(|step| at.definition.step(&step.step));
+    contract.is_some_and(StepContract::check_sees_lost_period)
 }
 
 /// Returns the next action for the check of this effect, or `None` if that check has nothing more to offer.

@@ -1,0 +1,121 @@
+//! Sagas that write on the application's own connection, to tables that are restored together with the store.
+
+use super::restores::{book, mail};
+use saga_core::simulate::{Explore, World, explore};
+use saga_core::time::minutes;
+use saga_core::{
+    Defaults, Environment, PlainFailure, RunsOn, Saga, StepCx, UndoCx, child, continue_as_new, saga, sleep, step,
+};
+use saga_engine::authoring::barrier::{
+    BarrierFuture, BarrierRequest, BarrierRow, BarrierState, OwnConnection, Rollback,
+};
+use std::error::Error;
+
+type Outcome = Result<(), PlainFailure>;
+
+/// Gives the steps their types. The simulator replaces each of them with a model, so nothing calls it.
+pub struct Database;
+pub struct Transaction;
+
+impl OwnConnection<Transaction> for Database {
+    fn lock(&self, _: BarrierRequest) -> BarrierFuture<'_, (Transaction, BarrierRow)> {
+        unreachable!()
+    }
+
+    fn record(_: &mut Transaction, _: BarrierState) -> BarrierFuture<'_, ()> {
+        unreachable!()
+    }
+
+    fn commit(_: Transaction) -> BarrierFuture<'static, ()> {
+        unreachable!()
+    }
+
+    fn roll_back(_: Transaction) -> BarrierFuture<'static, Rollback> {
+        unreachable!()
+    }
+
+    fn classify_cause(_: &(dyn Error + 'static)) -> Option<PlainFailure> {
+        unreachable!()
+    }
+}
+
+#[derive(Environment)]
+pub struct Services {
+    world: World,
+    database: Database,
+}
+
+#[step(transactional(own_connection), compensable(undo = release_car), allow(outside_transaction))]
+pub async fn hold_car(_cx: &StepCx<Database>, _tx: &mut Transaction) -> Outcome {
+    Ok(())
+}
+
+pub async fn release_car(_cx: &UndoCx<Database>, _tx: &mut Transaction) -> Outcome {
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn rental(cx: &mut Saga) -> Outcome {
+    hold_car(cx).await?;
+    book(cx, "deposit").await?;
+    Ok(())
+}
+
+fn restored<S: RunsOn<Services>>(
+    start: impl Fn() -> saga_core::Start<S> + Send + Sync + 'static,
+) -> Explore<S, Services> {
+    explore(start)
+        .environment(|world| Services { world: world.clone(), database: Database })
+        .output::<hold_car>(|| ())
+        .defaults(Defaults::V1)
+        .restores()
+}
+
+/// The lost execution has held a car, and taken a deposit. After the restore, the hold is gone, and another customer has
+/// the car. The missing hold must not pass as proof that there is no deposit.
+#[test]
+fn a_hold_that_is_refused_after_a_restore_leaves_no_deposit_behind() {
+    restored(rental).faults(1).walks(200, 1).prove();
+}
+
+#[test]
+fn a_hold_that_succeeds_again_needs_no_person() {
+    let unattended = restored(rental).check("no review", |end| end.run.reviews.is_empty());
+    let summary = unattended.replay("restored").unwrap();
+    assert_eq!(Vec::from_iter(summary.ends.keys()), ["completed, there: hold_car, book"]);
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn monthly_rental(cx: &mut Saga, month: u32) -> Outcome {
+    if month == 0 {
+        return continue_as_new(cx, monthly_rental(1)).await;
+    }
+    child(cx, rental()).await?;
+    Ok(())
+}
+
+#[test]
+fn the_child_of_a_later_turn_leaves_no_deposit_behind() {
+    restored(|| monthly_rental(0)).child::<rental>().faults(0).walks(200, 1).prove();
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn apology(cx: &mut Saga) -> Outcome {
+    mail(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop", deadline = "1d", after_undo = |_reason, _error| apology())]
+pub async fn polite_rental(cx: &mut Saga) -> Outcome {
+    hold_car(cx).await?;
+    sleep(cx, minutes(1)).await;
+    book(cx, "deposit").await?;
+    Ok(())
+}
+
+/// The lost execution has released the car, and apologized. The restore brings the hold back, which must not pass as
+/// proof that the run was never undone.
+#[test]
+fn a_hold_that_a_restore_brings_back_does_not_hide_a_lost_unwind() {
+    restored(polite_rental).child::<apology>().faults(0).walks(200, 1).prove();
+}
