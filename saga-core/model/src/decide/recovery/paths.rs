@@ -121,8 +121,8 @@ pub(super) fn after_success(at: &Situation<'_>, call: CallNumber, step: &StepSta
     }
     // Nothing has looked for the step's own effect. A transactional one is gone, but its outbox messages may be out.
     let was_never_sent = step.forward.started == 0 && step.child.is_none();
-    let is_transactional = definition.step(&step.step).is_some_and(StepContract::writes_in_a_transaction);
-    if is_transactional || was_never_sent {
+    let has_barrier_row = definition.step(&step.step).is_some_and(StepContract::uses_own_connection);
+    if step.transactional || has_barrier_row || was_never_sent {
         return later_effects.or(nodes.and(definition.effects()));
     }
     later_effects
