@@ -17,7 +17,9 @@ impl StepContract {
         self.with_undo_detection()
     }
 
-    pub(crate) const fn uses_own_connection(&self) -> bool {
+    /// Returns whether the step is `transactional(own_connection)`, and so has a barrier row.
+    #[doc(hidden)]
+    pub const fn uses_own_connection(&self) -> bool {
         self.inputs.0.uses_own_connection
     }
 

@@ -25,7 +25,7 @@ use crate::invariants::restores::{differences, doubles};
 use crate::record::Record;
 use crate::runs::Runs;
 use saga_engine::{Client, ClientError};
-use saga_model::contract::Defaults;
+use saga_model::contract::{Defaults, StepContract};
 use saga_model::decide::is_protected_by_its_check;
 use saga_model::definition::Definition;
 use saga_model::journal::{Decision, Phase, Run};
@@ -151,7 +151,7 @@ fn add_transactional_effects(context: &Context, restored: &Runs) {
 }
 
 fn has_barrier_row(context: &Context, run: &Run, call: CallNumber) -> bool {
-    context.contract(run, call).is_some_and(|step| step.writes_in_a_transaction() && !step.is_transactional())
+    context.contract(run, call).is_some_and(StepContract::uses_own_connection)
 }
 
 /// Chooses how the operator starts the recovery, and stores it. If it starts late or with an unaware worker,
