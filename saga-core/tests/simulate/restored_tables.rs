@@ -1,6 +1,6 @@
-//! Sagas that write on the application's own connection, to tables that are restored together with the store.
+//! Sagas that write to the application's own tables, which are restored together with the store.
 
-use super::restores::{book, mail};
+use super::restores::{book, find, mail, void};
 use saga_core::simulate::{Explore, World, explore};
 use saga_core::time::minutes;
 use saga_core::{
@@ -118,4 +118,32 @@ pub async fn polite_rental(cx: &mut Saga) -> Outcome {
 #[test]
 fn a_hold_that_a_restore_brings_back_does_not_hide_a_lost_unwind() {
     restored(polite_rental).child::<apology>().faults(0).walks(200, 1).prove();
+}
+
+/// Does not declare `detects_undo`, so its check may read a restored table.
+#[step(compensable(undo = void), idempotent(key), verifiable(check = find))]
+pub async fn insert_row(cx: &StepCx<World>, _item: &str) -> Outcome {
+    cx.env().apply(cx.key());
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn plain_rental(cx: &mut Saga) -> Outcome {
+    insert_row(cx, "car").await?;
+    book(cx, "deposit").await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn monthly_plain_rental(cx: &mut Saga, month: u32) -> Outcome {
+    if month == 0 {
+        return continue_as_new(cx, monthly_plain_rental(1)).await;
+    }
+    child(cx, plain_rental()).await?;
+    Ok(())
+}
+
+#[test]
+fn a_check_without_detects_undo_leaves_nothing_behind_in_the_child_of_a_later_turn() {
+    restored(|| monthly_plain_rental(0)).child::<plain_rental>().faults(0).only_walks().walks(100, 1).prove();
 }

@@ -124,12 +124,18 @@ pub async fn fallback(cx: &mut Saga) -> Result<(), SagaError> {
     Ok(())
 }
 
+#[step(irreversible, not_idempotent, verifiable(check = find_transfer, settle = "1s"))]
+pub async fn final_transfer(cx: &StepCx<World>) -> Result<(), ServiceError> {
+    cx.env().add(cx.key());
+    Ok(())
+}
+
 /// The lost execution has sent a message before the transfer, which a check rules out.
 #[saga(version = 1, owner = "shop")]
 pub async fn detour(cx: &mut Saga) -> Result<(), SagaError> {
     if !*was_asked_before(cx).await? {
         send(cx).await?;
     }
-    transfer(cx).await?;
+    final_transfer(cx).await?;
     Ok(())
 }

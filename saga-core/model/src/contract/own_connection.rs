@@ -23,14 +23,6 @@ impl StepContract {
         self.inputs.0.uses_own_connection
     }
 
-    /// Returns whether the step's check can show what a run has done in the commits that a restore has lost.
-    ///
-    /// A barrier row cannot, because the application's tables are usually restored together with the store. A car that
-    /// was held in the lost period is then free again, although the deposit that followed still exists.
-    pub(crate) const fn check_sees_lost_period(&self) -> bool {
-        !self.uses_own_connection()
-    }
-
     /// Returns whether the step is `transactional`, in the store or on the application's own connection. No other
     /// system can then have sent it under a key.
     #[doc(hidden)]

@@ -8,5 +8,6 @@ mod reviews;
 mod runs;
 mod server_change;
 mod site;
+mod tables;
 mod unaware;
 mod unguarded;

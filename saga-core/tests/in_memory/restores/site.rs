@@ -17,6 +17,8 @@ pub type Outcome<T = ()> = Result<T, PlainFailure>;
 pub struct Books {
     /// The key of each transfer. The service does not deduplicate them.
     pub wires: Vec<String>,
+    /// The keys in a table of the application, which is restored together with the store.
+    pub rows: Vec<String>,
     pub is_cheap: bool,
     pub is_down: bool,
     pub are_undos_failing: bool,
@@ -73,8 +75,10 @@ impl Site {
     /// Loses the commits of `work`, and returns the time of the backup.
     pub async fn reset_after(&self, work: impl Future<Output = ()>) -> Timestamp {
         let (backup, since) = (self.store.fork(self.clock.clone()), self.now());
+        let rows = self.books().rows.clone();
         work.await;
         self.store.reset_to(&backup);
+        self.books().rows = rows;
         since
     }
 

@@ -4,6 +4,7 @@
 //! check finds none. Then this order is new, or the lost execution has undone it. Either way, nothing is left that this
 //! execution could fail to repeat, so it need not ask about its path.
 
+use super::evidence::would_show_an_unwind;
 use super::{Precondition, paths, reviews, undos, write};
 use crate::contract::{Defaults, OnUnknown, StepContract};
 use crate::decide::attempts::takeover::after_lost_request;
@@ -101,11 +102,4 @@ pub(crate) fn vouch_for_outcome(at: &Situation<'_>, state: &CatchUp, completes: 
         return Err(write(RecoveryEvent::SameOutcome { completes }));
     }
     Ok(())
-}
-
-fn would_show_an_unwind(at: &Situation<'_>, call: CallNumber) -> bool {
-    let contract = at.run.step(call).and_then(|step| at.definition.step(&step.step));
-    contract.is_some_and(|contract| {
-        contract.is_compensable() && contract.detects_undo() && contract.check_sees_lost_period()
-    })
 }

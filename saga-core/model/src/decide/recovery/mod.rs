@@ -11,7 +11,8 @@
 //! - it does nothing final before it knows that its effects were not undone ([`undos`]);
 //! - it neither stops nor chooses a path if the lost execution may have effects that it would not repeat
 //!   ([`divergence`], which computes those effects with [`paths`]);
-//! - it asks about that only if its checks cannot rule those effects out ([`lookups`]), and [`reviews`] limits how often;
+//! - it asks about that only if its checks cannot rule those effects out ([`lookups`], with the checks that
+//!   [`evidence`] admits), and [`reviews`] limits how often;
 //! - it does not trust its `once` claims ([`claims`]);
 //! - a signal that is sent again counts as on time ([`signals`]);
 //! - a person checks the requests and choices that it made before it knew of the loss ([`unguarded`]).
@@ -26,6 +27,7 @@
 
 pub(super) mod claims;
 pub(super) mod divergence;
+mod evidence;
 pub(super) mod lookups;
 mod paths;
 pub(super) mod repeats;
@@ -140,7 +142,7 @@ fn is_past_lost_execution(at: &Situation<'_>, state: &CatchUp) -> bool {
     let was_found_absent = !contract.may_be_sent_again()
         && state.doubted.contains_key(&call)
         && matches!(step.status, StepStatus::Done { by: By::Reply, .. });
-    let cannot_have_been_undone = !contract.is_compensable();
+    let cannot_have_been_undone = !contract.is_compensable() && evidence::is_relied_on(at, contract);
     if !(is_latest_call && was_found_absent && cannot_have_been_undone) {
         return false;
     }

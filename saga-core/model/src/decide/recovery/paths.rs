@@ -5,6 +5,7 @@
 //! The saga's definition is a graph with a node for each place in the body that makes a call. The functions here start
 //! at the run's calls, follow that graph, and return the nodes with an effect. An empty set means that nothing is at risk.
 
+use super::evidence::{is_relied_on, sees_lost_period};
 use crate::contract::{Idempotency, StepContract};
 use crate::decide::Situation;
 use crate::decide::inputs::lost_inputs;
@@ -36,7 +37,7 @@ pub(super) fn ends_at(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> 
     let definition = at.definition;
     let nodes = nodes_of(at, call);
     let Some(contract) = at.run.step(call).and_then(|step| definition.step(&step.step)) else { return false };
-    if !can_be_ruled_out(contract) || definition.may_be_concurrent(nodes) || !after_failure(at, call).is_empty() {
+    if !sees_lost_period(contract) || definition.may_be_concurrent(nodes) || !after_failure(at, call).is_empty() {
         return false;
     }
     // The lost execution may have had the effect, and undone it. Only an unwind removes the later ones too.
@@ -50,11 +51,6 @@ pub(super) fn ends_at(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> 
         has_choice || !after_other_outcome(at, state, earlier).is_empty()
     };
     !at.run.untrusted_results().iter().any(|earlier| *earlier < call && has_other_way(*earlier))
-}
-
-/// Returns whether a check that finds no effect of this step says anything about the lost execution.
-fn can_be_ruled_out(contract: &StepContract) -> bool {
-    !contract.is_read_only() && contract.check_sees_lost_period()
 }
 
 /// Returns whether a child cannot have completed in the lost execution, given that this step has no effect.
@@ -107,7 +103,7 @@ pub(super) fn after_success(at: &Situation<'_>, call: CallNumber, step: &StepSta
     let nodes = nodes_of(at, call);
     let later_effects = effects_after(at, nodes, Follow::Done);
     if let Some(contract) = definition.step(&step.step)
-        && can_be_ruled_out(contract)
+        && is_relied_on(at, contract)
         && step.check.look == Some(Look::NotApplied)
     {
         // A check has found no effect, and no undo can have removed one. So the step never succeeded.

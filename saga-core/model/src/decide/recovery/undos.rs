@@ -4,6 +4,7 @@
 //! the step would prove nothing, because a service answers with its stored response even after an undo. The run
 //! therefore calls the step's check, or else asks a person.
 
+use super::evidence::would_show_an_unwind;
 use super::{Precondition, reviews};
 use crate::contract::{KeyMemory, QuietPeriod, StepContract};
 use crate::decide::attempts::key_expiry::is_forgotten;
@@ -108,13 +109,8 @@ fn may_have_undone_anything(at: &Situation<'_>, state: &CatchUp) -> bool {
 /// An unwind would have removed every effect from before the loss, so one that still exists rules it out.
 pub(super) fn is_unwind_ruled_out(at: &Situation<'_>, state: &CatchUp) -> bool {
     let before_the_loss = &at.run.settled_calls()[..state.shared_results];
-    let has_survived = |call: &CallNumber| state.confirmed.contains(call) && check_sees_lost_period(at, *call);
+    let has_survived = |call: &CallNumber| state.confirmed.contains(call) && would_show_an_unwind(at, *call);
     state.has_pivot || before_the_loss.iter().any(has_survived)
-}
-
-fn check_sees_lost_period(at: &Situation<'_>, call: CallNumber) -> bool {
-    let contract = at.run.step(call).and_then(|step| at.definition.step(&step.step));
-    contract.is_some_and(StepContract::check_sees_lost_period)
 }
 
 /// Returns the next action for the check of this effect, or `None` if that check has nothing more to offer.
