@@ -3,9 +3,8 @@
 use crate::Result;
 use crate::bodies;
 use crate::command::run_command;
-use crate::files::write;
+use crate::files::{create, remove_folder};
 use crate::workspace::Workspace;
-use std::fs;
 
 /// The seed of `cargo xtask test --full`.
 pub(crate) const DEFAULT_SEED: u64 = 1;
@@ -15,13 +14,10 @@ const BODIES: usize = 200;
 /// Checks that equivalent rewrites do not change the compiler's verdict on generated bodies and compile-fail cases.
 pub(crate) fn check(workspace: &Workspace, seed: u64) -> Result<()> {
     let folder = workspace.target.join("metamorphic");
-    if folder.exists() {
-        fs::remove_dir_all(&folder).map_err(|error| format!("cannot remove {}: {error}", folder.display()))?;
-    }
+    remove_folder(&folder)?;
     let inputs = folder.join("bodies");
-    fs::create_dir_all(&inputs).map_err(|error| format!("cannot create {}: {error}", inputs.display()))?;
     for (number, body) in bodies::generate(seed).take(BODIES).enumerate() {
-        write(&inputs.join(format!("b{number:05}.rs")), &body)?;
+        create(&inputs.join(format!("b{number:05}.rs")), &body)?;
     }
     let mut run = workspace.cargo(&["run", "--quiet", "--locked", "--package", "saga-metamorphic", "--"]);
     run.args([&workspace.root, &folder, &workspace.optimised_target()]).arg(seed.to_string());

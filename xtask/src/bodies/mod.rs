@@ -6,7 +6,7 @@ mod body;
 mod families;
 
 use crate::Result;
-use crate::files::{read, write};
+use crate::files::{copy, read, remove_folder, write};
 use crate::workspace::Workspace;
 use body::Rng;
 use serde_json::Value;
@@ -105,13 +105,9 @@ fn check_order(workspace: &Workspace, options: &Options) -> Result<u64> {
 /// Writes a package with all bodies. Returns their module names.
 fn write_package(workspace: &Workspace, folder: &Path, library: &Path, options: &Options) -> Result<Vec<String>> {
     let source = folder.join("src");
-    if folder.exists() {
-        fs::remove_dir_all(folder).map_err(|error| format!("cannot remove {}: {error}", folder.display()))?;
-    }
-    fs::create_dir_all(&source).map_err(|error| format!("cannot create {}: {error}", source.display()))?;
+    remove_folder(folder)?;
     for file in ["main.rs", "prelude.rs"] {
-        let from = workspace.root.join("tests/bodies").join(file);
-        fs::copy(&from, source.join(file)).map_err(|error| format!("cannot copy {}: {error}", from.display()))?;
+        copy(&workspace.root.join("tests/bodies").join(file), &source.join(file))?;
     }
     // A simulation spends its time in the library, so only the library is optimized.
     let manifest = format!(

@@ -1,7 +1,6 @@
 //! Measures whole builds as a user sees them: a cold `cargo build`, and another one after an edit.
 
 use super::Options;
-use super::generate::save;
 use super::measure::{Cost, cost_of, median};
 use super::projects::{self, Program, Project};
 use crate::command::command_line;
@@ -38,7 +37,7 @@ pub(super) fn run(workspace: &Workspace, options: &Options) -> Result<()> {
         let package = Package { workspace, folder: &folder };
         let measured = package.measure(&project, options.rounds);
         rows.extend(measured.map_err(|error| format!("{error}\nthe project is in {}", folder.display()))?);
-        std::fs::remove_dir_all(&folder).map_err(|error| format!("cannot remove {}: {error}", folder.display()))?;
+        files::remove_folder(&folder)?;
     }
     println!("\n{TABLE_HEADER}\n{}", rows.join("\n"));
     Ok(())
@@ -54,10 +53,10 @@ impl Package<'_> {
     /// Returns a row of the table for each program.
     fn measure(&self, project: &Project, rounds: usize) -> Result<Vec<String>> {
         let library = &project.library;
-        save(&self.folder.join("Cargo.toml"), &format!("{MANIFEST}{}", project.dependencies))?;
-        save(&self.folder.join("Cargo.lock"), &files::read(&project.lock)?)?;
+        files::create(&self.folder.join("Cargo.toml"), format!("{MANIFEST}{}", project.dependencies))?;
+        files::copy(&project.lock, &self.folder.join("Cargo.lock"))?;
         // A build of this empty library compiles only the dependencies.
-        save(&self.folder.join("src/lib.rs"), "")?;
+        files::create(&self.folder.join("src/lib.rs"), "")?;
         self.cargo(&["fetch", "--target", "host-tuple"])?;
         eprintln!("{library}: building the dependencies");
         let dependencies = self.cargo(&["build", "--offline", "--lib"])?.cpu;
@@ -79,7 +78,7 @@ impl Package<'_> {
     }
 
     fn build(&self, program: &Program, source: &str) -> Result<Cost> {
-        save(&self.folder.join(format!("src/bin/{}.rs", program.name)), source)?;
+        files::create(&self.folder.join(format!("src/bin/{}.rs", program.name)), source)?;
         self.cargo(&["build", "--offline", "--bin", &program.name])
     }
 

@@ -5,8 +5,8 @@
 //! type, as they typically do in a real service.
 
 use super::{Kind, Options};
-use crate::Result;
 use crate::workspace::Workspace;
+use crate::{Result, files};
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
@@ -35,22 +35,18 @@ pub(super) fn write(workspace: &Workspace, folder: &Path, options: &Options) -> 
         .flat_map(|kind| [Crate { kind, sagas: 1 }, Crate { kind, sagas: options.sagas }])
         .collect();
     let members: Vec<String> = crates.iter().map(|krate| format!("{:?}", krate.name())).collect();
-    save(&folder.join("Cargo.toml"), &format!("[workspace]\nresolver = \"3\"\nmembers = [{}]\n", members.join(", ")))?;
+    files::create(
+        &folder.join("Cargo.toml"),
+        format!("[workspace]\nresolver = \"3\"\nmembers = [{}]\n", members.join(", ")),
+    )?;
     // Use the same dependency versions as the main workspace.
     let lock = fs::read_to_string(workspace.root.join("Cargo.lock")).map_err(|error| format!("Cargo.lock: {error}"))?;
-    save(&folder.join("Cargo.lock"), &lock)?;
+    files::create(&folder.join("Cargo.lock"), &lock)?;
     for krate in &crates {
-        save(&folder.join(krate.name()).join("Cargo.toml"), &manifest(*krate, &workspace.root))?;
-        save(&folder.join(krate.name()).join("src/lib.rs"), &source(*krate, "saga_core"))?;
+        files::create(&folder.join(krate.name()).join("Cargo.toml"), manifest(*krate, &workspace.root))?;
+        files::create(&folder.join(krate.name()).join("src/lib.rs"), source(*krate, "saga_core"))?;
     }
     Ok(crates)
-}
-
-/// Writes a file, and creates its folder.
-pub(super) fn save(path: &Path, text: &str) -> Result<()> {
-    let folder = path.parent().unwrap_or(path);
-    let saved = fs::create_dir_all(folder).and_then(|()| fs::write(path, text));
-    saved.map_err(|error| format!("cannot write {}: {error}", path.display()))
 }
 
 fn manifest(krate: Crate, root: &Path) -> String {

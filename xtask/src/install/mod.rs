@@ -5,10 +5,10 @@
 mod new_service;
 mod upgrade;
 
-use crate::Result;
 use crate::command::{command_line, run_command};
 use crate::tools::Tool;
 use crate::workspace::{NON_INCREMENTAL, Workspace};
+use crate::{Result, files};
 use saga_programs::Program;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -60,7 +60,7 @@ pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Resu
     let program = block(&readme, "```rust\n").ok_or("README.md shows no Rust program")?;
     let expected = block(&readme, "```text\n").ok_or("README.md does not show what its program prints")?;
     let sandbox = Sandbox::new(workspace)?;
-    remove_builds(&sandbox.target()).map_err(|error| format!("{}: {error}", sandbox.target().display()))?;
+    remove_builds(&sandbox.target())?;
     let packages = packages(workspace, &sandbox)?;
     let mut from_packages = Source {
         name: "packages",
@@ -84,17 +84,14 @@ pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Resu
     if installations == Installations::All {
         sandbox.try_sources(&from_git, &from_packages, program, expected)?;
     }
-    std::fs::remove_dir_all(&sandbox.folder).map_err(|error| format!("{}: {error}", sandbox.folder.display()))
+    files::remove_folder(&sandbox.folder)
 }
 
 /// Removes earlier builds of [`PACKAGES`] from `target`, and keeps those of their dependencies. `cargo install --git`
 /// would reuse them although the commit has changed.
-fn remove_builds(target: &Path) -> std::io::Result<()> {
+fn remove_builds(target: &Path) -> Result<()> {
     for package in PACKAGES {
-        let builds = target.join("debug/build").join(package);
-        if builds.exists() {
-            std::fs::remove_dir_all(builds)?;
-        }
+        files::remove_folder(&target.join("debug/build").join(package))?;
     }
     Ok(())
 }
@@ -154,18 +151,12 @@ impl Sandbox<'_> {
     fn try_sources(&self, library: &Source, command: &Source, program: &str, expected: &str) -> Result<()> {
         println!("  the program from {}, the command from {}", library.name, command.name);
         let project = self.folder.join(library.name);
-        let write = |path: &str, text: &str| {
-            let path = project.join(path);
-            std::fs::create_dir_all(path.parent().unwrap_or(&project))
-                .and_then(|()| std::fs::write(&path, text))
-                .map_err(|error| format!("{}: {error}", path.display()))
-        };
         let manifest = "[package]\nname = \"trips\"\nedition = \"2024\"\n\n[dependencies]\ntyped-sagas = ";
         let members = library.shares_build_with.as_ref().map_or(String::new(), |other| {
             format!("\n[workspace]\nmembers = ['{0}']\ndefault-members = ['.', '{0}']\n", other.display())
         });
-        write("Cargo.toml", &format!("{manifest}{}\n{members}", library.dependency))?;
-        write("src/main.rs", program)?;
+        files::create(&project.join("Cargo.toml"), format!("{manifest}{}\n{members}", library.dependency))?;
+        files::create(&project.join("src/main.rs"), program)?;
         let printed = output(self.cargo(&project, library, &["run", "--quiet", "--bin", "trips"]))?;
         if masked(&printed) != masked(expected) {
             return Err(format!("the README's program printed\n{printed}\nbut the README shows\n{expected}"));
