@@ -12,9 +12,12 @@ const NOTICE: &str = "<!-- `cargo xtask book` generates this file from the READM
 
 /// Returns whether a page is the README of a package that goes to crates.io.
 pub(super) fn is_published_readme(page: &Path) -> bool {
+    if !page.ends_with("README.md") {
+        return false;
+    }
     let manifest = std::fs::read_to_string(page.with_file_name("Cargo.toml")).unwrap_or_default();
     let has_line = |wanted: &str| manifest.lines().any(|line| line == wanted);
-    page.ends_with("README.md") && has_line("[package]") && !has_line("publish = false")
+    has_line("[package]") && !has_line("publish = false")
 }
 
 /// Returns the repository's README with absolute links. While the addresses are not set, links become plain text.
