@@ -1,20 +1,11 @@
 //! Adopting a workflow that has started in another system.
 
-use book_snippets::{ApiError, PaymentId, ReservationId, Shop, operator, settings};
+use book_snippets::{ApiError, PaymentId, ReservationId, Shop, operator, reserve, settings};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::operator::Role;
 use typed_sagas::prelude::*;
-
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
-}
 
 #[step(compensable(undo = cancel_payment), idempotent(key))]
 pub async fn charge(cx: &StepCx<Shop>, cents: u64) -> Result<PaymentId, ApiError> {

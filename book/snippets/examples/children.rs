@@ -1,28 +1,10 @@
 //! A child saga that is undone together with its parent.
 
-use book_snippets::{Act, ApiError, PaymentId, ReservationId, Shop, settings};
+use book_snippets::{Act, ApiError, PaymentId, Shop, charge, reserve, settings};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::prelude::*;
-
-#[step(compensable(undo = cancel_payment), idempotent(key))]
-pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
-    cx.env().payments.charge(cx.key(), order, cents).await
-}
-
-pub async fn cancel_payment(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().payments.cancel_payment(cx.effect_key()).await
-}
-
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
-}
 
 #[derive(Debug, thiserror::Error, Serialize, Deserialize)]
 pub enum OrderError {

@@ -1,6 +1,6 @@
 //! Detached runs: an apology after an undo, and a survey that outlives its order.
 
-use book_snippets::{ApiError, ReservationId, Shop, TrackingNumber};
+use book_snippets::{ApiError, Shop, TrackingNumber, reserve, ship};
 use typed_sagas::prelude::*;
 use typed_sagas::{UndoReason, start_detached};
 
@@ -51,20 +51,6 @@ pub async fn explanation(
     };
     notify(cx, &email, text).await?;
     Ok(())
-}
-
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
-}
-
-#[step(irreversible, idempotent(key))]
-pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
-    cx.env().carrier.ship(cx.key(), order).await
 }
 
 #[step(no_undo, not_idempotent)]

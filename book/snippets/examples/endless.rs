@@ -1,9 +1,9 @@
 //! An endless saga: a subscription that charges daily until the customer quits.
 
-use book_snippets::{ApiError, PaymentId, Shop};
+use book_snippets::{ApiError, PaymentId, Shop, charge};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{Saga, Signal, StepCx, StepError, UndoCx, continue_as_new, saga, signal, step};
+use typed_sagas::{Saga, Signal, StepError, continue_as_new, saga, signal};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Quit;
@@ -19,15 +19,6 @@ pub async fn subscription(cx: &mut Saga, contract: String, day: u32) -> Result<u
     }
 }
 // ANCHOR_END: saga
-
-#[step(compensable(undo = cancel_payment), idempotent(key))]
-pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
-    cx.env().payments.charge(cx.key(), order, cents).await
-}
-
-pub async fn cancel_payment(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().payments.cancel_payment(cx.effect_key()).await
-}
 
 #[tokio::test(start_paused = true)]
 async fn a_signal_reaches_the_current_turn() -> Result<(), Box<dyn std::error::Error>> {

@@ -1,6 +1,6 @@
 //! Failure classes, retry policies, and how a saga handles a failed step.
 
-use book_snippets::{Act, ApiError, ReservationId, Shop, TrackingNumber, run_in_shop};
+use book_snippets::{Act, ApiError, ReservationId, Shop, TrackingNumber, run_in_shop, ship};
 use std::error::Error;
 use typed_sagas::{Step, contract::Class, prelude::*};
 
@@ -11,11 +11,6 @@ pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, Api
 
 async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
     cx.env().warehouse.release(cx.effect_key()).await
-}
-
-#[step(irreversible, idempotent(key))]
-pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
-    cx.env().carrier.ship(cx.key(), order).await
 }
 
 // ANCHOR: policy

@@ -1,17 +1,8 @@
 //! Evidence by reference and by value, and how each affects an unwind.
 
-use book_snippets::{ApiError, ReservationId, Shop, TrackingNumber, run_in_shop};
+use book_snippets::{ApiError, Shop, TrackingNumber, reserve, run_in_shop};
 use std::error::Error;
 use typed_sagas::{CheckResult, prelude::*};
-
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
-}
 
 // ANCHOR: steps
 #[step(compensable(undo = cancel_label), idempotent(key))]

@@ -1,22 +1,11 @@
 //! An operator tool plans an action, applies it, and matches on its refusals.
 
-use book_snippets::{ApiError, ReservationId, Shop, operator, settings, wait_for_state};
+use book_snippets::{ApiError, Shop, operator, reserve, settings, wait_for_state};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::operator::{ActionOutcome, Operator, OperatorAction, Refusal, Role};
-use typed_sagas::{
-    Engine, MemoryStore, RunId, RunOutcome, RunState, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step,
-};
-
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
-}
+use typed_sagas::{Engine, MemoryStore, RunId, RunOutcome, RunState, Saga, Signal, StepError, saga, signal};
 
 #[derive(Serialize, Deserialize, Signal)]
 pub struct Paid;

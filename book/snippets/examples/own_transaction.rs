@@ -1,6 +1,6 @@
 //! Starting and cancelling runs in the application's own transaction, on PostgreSQL and SQLite.
 
-use book_snippets::{ApiError, ReservationId, Shop};
+use book_snippets::{ApiError, Shop, reserve};
 use serde::{Deserialize, Serialize};
 use sqlx::PgPool;
 use std::error::Error;
@@ -9,15 +9,6 @@ use typed_sagas::sqlite::rusqlite::{Connection, TransactionBehavior};
 use typed_sagas::{CancelResult, Client, Handle, PgStore, SqliteOptions, SqliteStore, prelude::*};
 
 type AppResult<T> = Result<T, Box<dyn Error>>;
-
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
-}
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Paid;

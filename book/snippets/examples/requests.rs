@@ -1,6 +1,6 @@
 //! A basket that answers requests for more items, and a delivery that publishes its stage.
 
-use book_snippets::{ApiError, ReservationId, Shop, TrackingNumber};
+use book_snippets::{ApiError, ReservationId, Shop, TrackingNumber, reserve, ship};
 use serde::{Deserialize, Serialize};
 use typed_sagas::prelude::*;
 use typed_sagas::{answer_request, publish_state, request};
@@ -45,20 +45,6 @@ pub async fn delivery(cx: &mut Saga, order: String) -> Result<(), StepError<ApiE
     signal::<Signed>(cx).forever().await;
     publish_state::<Stage>(cx, Stage::Delivered).await;
     Ok(())
-}
-
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
-}
-
-#[step(irreversible, idempotent(key))]
-pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
-    cx.env().carrier.ship(cx.key(), order).await
 }
 
 #[cfg(test)]

@@ -1,11 +1,11 @@
 //! An operator pauses a run, rewinds it to a step, and resumes it.
 
-use book_snippets::{ApiError, PaymentId, ReservationId, Shop, TrackingNumber, operator, settings, wait_for_state};
+use book_snippets::{ApiError, Shop, charge, operator, reserve, settings, ship, wait_for_state};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx,
+    Engine, RunOutcome, Saga, Signal, StepCx, StepError,
     decide::{Plan, State},
     operator::Role,
     saga, signal, step,
@@ -13,32 +13,9 @@ use typed_sagas::{
     time::millis,
 };
 
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
-}
-
 #[step(read_only, idempotent)]
 pub async fn price(cx: &StepCx<Shop>, item: &str) -> Result<u64, ApiError> {
     cx.env().warehouse.price(item).await
-}
-
-#[step(compensable(undo = cancel_payment), idempotent(key))]
-pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
-    cx.env().payments.charge(cx.key(), order, cents).await
-}
-
-pub async fn cancel_payment(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().payments.cancel_payment(cx.effect_key()).await
-}
-
-#[step(irreversible, idempotent(key))]
-pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
-    cx.env().carrier.ship(cx.key(), order).await
 }
 
 #[derive(Serialize, Deserialize, Signal)]

@@ -1,6 +1,6 @@
 //! An order that waits for the customer's bank transfer.
 
-use book_snippets::{ApiError, ReservationId, Shop, TrackingNumber};
+use book_snippets::{ApiError, Shop, TrackingNumber, reserve, ship};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use typed_sagas::prelude::*;
@@ -33,20 +33,6 @@ pub async fn on_transfer(client: &Client, transfer_id: &str) -> Result<(), Box<d
     run.send_once(transfer_id, Paid).await?;
     // ANCHOR_END: send
     Ok(())
-}
-
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
-}
-
-#[step(irreversible, idempotent(key))]
-pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
-    cx.env().carrier.ship(cx.key(), order).await
 }
 
 #[cfg(test)]

@@ -1,19 +1,10 @@
 //! Opening a PostgreSQL store, by URL or with an existing pool.
 
-use book_snippets::{ApiError, ReservationId, Shop};
+use book_snippets::{ApiError, Shop, reserve};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{Client, Defaults, PgOptions, PgStore, prelude::*};
-
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-pub async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
-}
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Paid;

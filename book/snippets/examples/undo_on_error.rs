@@ -1,6 +1,6 @@
 //! `undo_on_error!`: a bundle is only partly in stock, and the saga reserves a voucher instead.
 
-use book_snippets::{ApiError, ReservationId, Shop};
+use book_snippets::{ApiError, reserve};
 use typed_sagas::prelude::*;
 
 #[saga(version = 1, owner = "shop")]
@@ -32,15 +32,6 @@ pub async fn gift_with_a_part(cx: &mut Saga) -> Result<(), StepError<ApiError>> 
         reserve(cx, "voucher").await?;
     }
     Ok(())
-}
-
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
 }
 
 #[cfg(test)]

@@ -1,19 +1,10 @@
 //! Unit tests of a step and of a body.
 
-use book_snippets::{Act, ApiError, PaymentId, ReservationId, Shop};
+use book_snippets::{Act, ApiError, PaymentId, ReservationId, Shop, reserve};
 use serde::{Deserialize, Serialize};
 use typed_sagas::prelude::*;
 use typed_sagas::testing::{BodyOutcome, TestCx, body};
 use typed_sagas::{CheckResult, Defaults, StepOutput};
-
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
-}
 
 #[step(compensable(undo = cancel_payment), verifiable(check = find_payment), idempotent(key))]
 pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {

@@ -1,6 +1,6 @@
 //! The body of a saga: an unwind before the pivot, a sleep after it, and a saga that starts after an undo.
 
-use book_snippets::{ApiError, PaymentId, ReservationId, Shop, TrackingNumber};
+use book_snippets::{ApiError, Shop, charge, reserve, ship};
 
 // ANCHOR: body
 use typed_sagas::prelude::*;
@@ -52,29 +52,6 @@ pub async fn apologize(
 #[step(read_only, idempotent)]
 pub async fn price(cx: &StepCx<Shop>, item: &str) -> Result<u64, ApiError> {
     cx.env().warehouse.price(item).await
-}
-
-#[step(compensable(undo = release), idempotent(key))]
-pub async fn reserve(cx: &StepCx<Shop>, item: &str) -> Result<ReservationId, ApiError> {
-    cx.env().warehouse.reserve(cx.key(), item).await
-}
-
-async fn release(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().warehouse.release(cx.effect_key()).await
-}
-
-#[step(compensable(undo = cancel_payment), idempotent(key))]
-pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
-    cx.env().payments.charge(cx.key(), order, cents).await
-}
-
-async fn cancel_payment(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().payments.cancel_payment(cx.effect_key()).await
-}
-
-#[step(irreversible, idempotent(key))]
-pub async fn ship(cx: &StepCx<Shop>, order: &str) -> Result<TrackingNumber, ApiError> {
-    cx.env().carrier.ship(cx.key(), order).await
 }
 
 #[step(no_undo, not_idempotent)]

@@ -7,7 +7,7 @@
 //!   `all!`.
 //! - A cancel takes the charge back only until the first child starts.
 
-use book_snippets::{ApiError, PaymentId, Shop, TrackingNumber};
+use book_snippets::{ApiError, Shop, TrackingNumber, charge};
 use serde::{Deserialize, Serialize};
 use typed_sagas::{Done, Saga, StepCx, StepError, UndoCx, all, child, saga, step};
 
@@ -38,15 +38,6 @@ pub async fn order(cx: &mut Saga, id: String, parcels: Vec<Parcel>) -> Result<Ve
 pub async fn shipment(cx: &mut Saga, item: String) -> Result<TrackingNumber, StepError<ApiError>> {
     let label = buy_label(cx, &item).await?;
     Ok(dispatch(cx, &item, label).await?.into_inner())
-}
-
-#[step(compensable(undo = cancel_payment), idempotent(key))]
-pub async fn charge(cx: &StepCx<Shop>, order: &str, cents: u64) -> Result<PaymentId, ApiError> {
-    cx.env().payments.charge(cx.key(), order, cents).await
-}
-
-pub async fn cancel_payment(cx: &UndoCx<Shop>) -> Result<(), ApiError> {
-    cx.env().payments.cancel_payment(cx.effect_key()).await
 }
 
 /// Refunds a share of the charge. It is `retriable`, because the order cannot be undone once any parcel has shipped.
