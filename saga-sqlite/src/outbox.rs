@@ -8,6 +8,7 @@ use crate::writer::Priority;
 use crate::{SqliteStore, SqliteTransaction};
 use rusqlite::{Connection, params};
 use saga_model::run::Timestamp;
+use saga_store::metrics;
 use saga_store::outbox::{AfterFailure, Delivery, Message, Outbox, ReservedRow, StuckMessages, Targets};
 use saga_store::{Store, StoreError, StoreFuture, rules};
 use std::time::Duration;

@@ -6,6 +6,7 @@
 
 use crate::options::{Location, LockTimeouts, with_suffix};
 use rusqlite::Connection;
+use saga_store::metrics;
 use std::fs::File;
 use std::io::{Seek, SeekFrom};
 use std::path::PathBuf;

@@ -1,5 +1,7 @@
 //! A task's contribution to a gauge. A process has one worker and one relay per shard, and their contributions add up.
 
+use crate::metrics;
+
 /// Removes its value from the gauge when it is dropped.
 #[derive(Debug)]
 pub struct GaugeShare(metrics::Gauge, u32);

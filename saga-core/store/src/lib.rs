@@ -34,6 +34,8 @@ mod limit_settings;
 pub mod limits;
 mod listed_state;
 mod memory;
+#[doc(hidden)]
+pub mod metrics;
 mod operator_state;
 mod operators;
 pub mod outbox;

@@ -9,6 +9,7 @@ use crate::connect::Server;
 use crate::fault::Fault;
 use crate::session::{DURABLE_STORAGE, Session, with_timeout};
 use saga_store::StoreError;
+use saga_store::metrics;
 use sqlx::{Connection, PgConnection};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

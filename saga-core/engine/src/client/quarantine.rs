@@ -10,6 +10,7 @@ use crate::storage::family;
 use saga_model::decide::{Command, RunSummary, left};
 use saga_model::journal::{Decision, End, Entry, QUARANTINE_REVIEW};
 use saga_model::run::{CallNumber, RunId};
+use saga_store::metrics;
 use saga_store::{InboxKind, NewEntry, QuarantineDecision, Refused, RunRow, Store, StoreError, limits};
 use std::collections::BTreeSet;
 

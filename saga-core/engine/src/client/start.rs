@@ -15,6 +15,7 @@ use saga_model::exchange::{DecodeError, EncodeError, ValueReader};
 use saga_model::journal::{Delay, RunContext};
 use saga_model::payload::Payload;
 use saga_model::run::{Priority, RunId, Timestamp};
+use saga_store::metrics;
 use saga_store::{DefinitionRow, Refused, Write, Written, limits, start_keys};
 use std::pin::Pin;
 use std::time::Duration;

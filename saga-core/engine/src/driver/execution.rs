@@ -12,6 +12,7 @@ use saga_model::decide::Outcome;
 use saga_model::exchange::{Author, Code, FailureReport};
 use saga_model::journal::Phase;
 use saga_store::blobs::BlobAccess;
+use saga_store::metrics;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;

@@ -11,6 +11,7 @@ use saga_model::decide::{Binding, BodyState, ChildReports, Command, Item};
 use saga_model::exchange::RequestKind;
 use saga_model::journal::{Entry, Run};
 use saga_model::run::{RunId, Timestamp};
+use saga_store::metrics;
 use saga_store::{InboxItem, ReviewChange};
 use std::collections::BTreeMap;
 

@@ -64,6 +64,7 @@ use saga_model::decide::handover::{Source, Unreadable};
 use saga_model::decide::{Blocker, ConversionCache, JOURNAL_LIMIT, JOURNAL_NOTICE, Next, journal_limit, to_perform};
 use saga_model::journal::{Entry, Reason, Run};
 use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_store::metrics;
 use saga_store::{Due, NewRun, Refused, RunRow, StoreError};
 use std::sync::Arc;
 use tokio::sync::oneshot;

@@ -21,6 +21,7 @@ use saga_model::decide::{AttemptStart, AuthoredOutcome, Outcome, outcome};
 use saga_model::exchange::{CheckResult, Code};
 use saga_model::journal::{Entry, Phase, Reason};
 use saga_model::run::{CallNumber, Timestamp};
+use saga_store::metrics;
 use saga_store::{LeaseAction, Refused};
 use std::sync::Arc;
 use std::time::Duration;

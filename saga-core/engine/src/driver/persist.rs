@@ -11,6 +11,7 @@ use crate::telemetry::run_log::log_committed;
 use saga_model::decide::{LateItem, RunSummary, survive_late_item};
 use saga_model::journal::{Entry, Reason};
 use saga_model::run::{RunId, Timestamp};
+use saga_store::metrics;
 use saga_store::{Append, Due, LeaseAction, Refused, RegisterChange, StoreError, Write, Written};
 use std::time::Duration;
 

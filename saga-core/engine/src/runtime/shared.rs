@@ -31,6 +31,7 @@ use saga_model::definition::Definition;
 use saga_model::exchange::cut;
 use saga_model::journal::{Reason, Run};
 use saga_model::run::RunId;
+use saga_store::metrics;
 use saga_store::{Capability, DefinitionRow, PausedRow, QuarantineRequest, Store, StoreError, WorkerId, registers};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};

@@ -6,6 +6,7 @@
 use crate::logging::RecentWarnings;
 use saga_store::backend::{Operation, Outcome};
 use saga_store::group_commit::{CommitQueue, Committer, Grouping};
+use saga_store::metrics;
 use saga_store::{Delivery, DirectClaim, Extras, Refused, RegisterChange, Store, StoreError, Write, Written};
 use std::sync::{Arc, OnceLock, Weak};
 use std::task::Poll;

@@ -4,6 +4,7 @@
 
 use crate::sync::Mutex;
 use saga_model::run::RunId;
+use saga_store::metrics;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 

@@ -3,6 +3,7 @@
 //! They are published with [`saga_store::Store::report`].
 
 use crate::sync::Mutex;
+use saga_store::metrics;
 use saga_store::{ClaimFigures, Claimed};
 use std::time::Duration;
 use tokio::time::Instant;

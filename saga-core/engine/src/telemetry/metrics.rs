@@ -1,7 +1,7 @@
 //! The names and descriptions of all metrics.
 
-use metrics::{counter, describe_counter, describe_gauge, describe_histogram};
 use saga_model::journal::Reason;
+use saga_store::metrics::{counter, describe_counter, describe_gauge, describe_histogram};
 
 const COUNTERS: &[(&str, &str)] = &[
     ("saga_attempts_total", "Attempts of steps, checks and undos."),

@@ -12,6 +12,7 @@ use crate::runtime::shared::Shared;
 use saga_model::outage::{MAX_PASSES, Outage, ROUND};
 use saga_model::run::Timestamp;
 use saga_store::breakers::{self, OUTAGE_PREFIX, QUEUE_PREFIX, StoredBreaker, queue_prefix};
+use saga_store::metrics;
 use saga_store::{GaugeShare, RegisterStore, StoreError, registers};
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -4,10 +4,10 @@
 
 use crate::runtime::registry::{RegisteredSaga, Registry};
 use crate::telemetry::metrics::{STORE_OPERATIONS, count_reviews, register_client};
-use metrics::counter;
 use saga_model::contract::Reversibility;
 use saga_model::decide::State;
 use saga_model::journal::{Phase, Reason};
+use saga_store::metrics::counter;
 
 pub(crate) fn register_metrics(registry: &Registry) {
     register_client();

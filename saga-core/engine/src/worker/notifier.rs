@@ -7,6 +7,7 @@ use saga_model::journal::{Phase, Reason};
 use saga_model::recovery::LostPeriod;
 use saga_model::run::Timestamp;
 use saga_store::Notice;
+use saga_store::metrics;
 use serde::{Deserialize, Serialize};
 use std::pin::Pin;
 use std::time::Duration;

@@ -17,6 +17,7 @@ use saga_model::journal::{Run, StepState};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::audit::{ActorKind, AuditRecord};
+use saga_store::metrics;
 use saga_store::{Change, InboxPost};
 use std::ops::RangeInclusive;
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use super::Outbox;
 use crate::gauge_share::GaugeShare;
-use metrics::{counter, describe_counter, describe_gauge, gauge};
+use crate::metrics::{counter, describe_counter, describe_gauge, gauge};
 use std::convert::Infallible;
 use std::time::Duration;
 

@@ -8,6 +8,7 @@ pub use self::due::RelayError;
 
 use super::{AfterFailure, Delivery, Message, Outbox, Publish, PublishError, Undeliverable, gauges};
 use crate::StoreError;
+use crate::metrics;
 use saga_model::contract::Retry;
 use std::collections::HashMap;
 use std::sync::Arc;

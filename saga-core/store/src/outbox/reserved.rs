@@ -2,6 +2,7 @@
 
 use super::relay::DEAD_LETTER;
 use super::{AfterFailure, Delivery, Message, Outbox};
+use crate::metrics;
 
 /// A row that [`Outbox::take`] has reserved, which may be damaged.
 #[derive(Debug)]

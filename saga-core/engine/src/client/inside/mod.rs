@@ -18,6 +18,7 @@ use crate::runtime::registry::definition_of;
 use crate::storage::new_run::PreparedRun;
 use saga_model::run::RunId;
 use saga_store::InboxPost;
+use saga_store::metrics;
 use std::fmt;
 
 /// The result of a request in a transaction of the store `D`: a `Result` for SQLite, a future of one for sqlx.

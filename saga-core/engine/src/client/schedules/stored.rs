@@ -5,6 +5,7 @@ use saga_model::recovery::Recovery;
 use saga_model::run::{RunId, Timestamp};
 use saga_model::schedule::Overlap;
 use saga_model::schedule::plan::Plan;
+use saga_store::metrics;
 use saga_store::{ScheduleRow, ScheduleStore, ScheduleWrite, Store, recovery};
 use std::time::Duration;
 

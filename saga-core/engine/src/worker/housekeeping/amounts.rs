@@ -4,6 +4,7 @@ use super::figures::{Audience, Figure};
 use super::scheduler::{Context, Spawner, Ticker};
 use crate::client::amounts::{Sums, total};
 use saga_store::RunFilter;
+use saga_store::metrics;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -8,6 +8,7 @@ use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
 use crate::worker::owners;
 use saga_model::journal::Reason;
+use saga_store::metrics;
 use saga_store::{GaugeShare, Page, StoreError, limits};
 use std::collections::HashMap;
 use std::time::Duration;

@@ -9,6 +9,7 @@ use crate::worker::with_lease_timeout;
 use saga_model::recovery::{LostPeriod, PROPAGATION};
 use saga_store::GaugeShare;
 use saga_store::known_server::{self, KnownServer};
+use saga_store::metrics;
 use std::time::Duration;
 
 const INTERVAL: Duration = Duration::from_secs(PROPAGATION.as_secs() / 2);

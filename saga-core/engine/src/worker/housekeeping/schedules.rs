@@ -10,6 +10,7 @@ use saga_model::journal::RecoveryEvent;
 use saga_model::run::{RunId, Timestamp};
 use saga_model::schedule::ScheduledTime;
 use saga_model::schedule::plan::{Declaration, Plan, key};
+use saga_store::metrics;
 use saga_store::{DefinitionRow, NewRun, ScheduleRow, ScheduleStore, ScheduleWrite, limits};
 use std::time::Duration;
 use uuid::Uuid;

@@ -20,6 +20,7 @@ use crate::runtime::concurrent::try_join_all;
 use crate::runtime::limit_queue::{Queue, SPARES_KEPT, Snapshot, Usage};
 use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
+use saga_store::metrics;
 use saga_store::registers::Stored;
 use saga_store::{GaugeShare, RegisterStore, StoreError};
 use std::ops::ControlFlow;
