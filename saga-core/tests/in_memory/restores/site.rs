@@ -119,7 +119,7 @@ pub async fn wire(cx: &StepCx<Site>) -> Outcome {
     Ok(())
 }
 
-async fn find_wire(cx: &StepCx<Site>) -> Outcome<CheckResult<()>> {
+pub async fn find_wire(cx: &StepCx<Site>) -> Outcome<CheckResult<()>> {
     let exists = cx.env().books().wires.iter().any(|key| key == cx.key());
     Ok(if exists { CheckResult::Applied(()) } else { CheckResult::NotApplied })
 }

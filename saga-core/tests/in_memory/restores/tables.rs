@@ -1,6 +1,6 @@
 //! Ordinary steps that write to the application's own table. A restore resets what their checks read.
 
-use super::site::{Outcome, Site, wire, work};
+use super::site::{Outcome, Site, find_wire, work};
 use crate::Go;
 use saga_core::decide::State;
 use saga_core::operator::OperatorAction;
@@ -33,9 +33,15 @@ pub async fn hold_car(cx: &StepCx<Site>) -> Outcome {
     insert(cx)
 }
 
-#[step(no_undo, not_idempotent, verifiable(check = find_row, settle = "1s"))]
+#[step(irreversible, not_idempotent, verifiable(check = find_row, settle = "1s"))]
 pub async fn record_payout(cx: &StepCx<Site>) -> Outcome {
     insert(cx)
+}
+
+#[step(no_undo, retriable, not_idempotent, verifiable(check = find_wire, settle = "1s"))]
+pub async fn wire_payout(cx: &StepCx<Site>) -> Outcome {
+    cx.env().books().wires.push(cx.key().to_owned());
+    Ok(())
 }
 
 #[step(compensable(undo = refund), idempotent(key))]
@@ -69,7 +75,7 @@ pub async fn monthly_rental(cx: &mut Saga, month: u32) -> Outcome {
 pub async fn recorded_payout(cx: &mut Saga) -> Outcome {
     signal::<Go>(cx).forever().await;
     record_payout(cx).await?;
-    wire(cx).await?;
+    wire_payout(cx).await?;
     Ok(())
 }
 

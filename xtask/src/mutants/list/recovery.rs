@@ -16,8 +16,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "send_and_wait",
         breaks: "a run counts as caught up although its lost execution may be ahead",
         file: "saga-core/model/src/decide/recovery/mod.rs",
-        right: "if is_past_lost_execution(at, state) {",
-        wrong: "if MUTANT || is_past_lost_execution(at, state) {",
+        right: "if at.retries.version() == Defaults::V0 &&",
+        wrong: "if MUTANT || at.retries.version() == Defaults::V0 &&",
     },
     Mutant {
         name: "lost_undo_ignored",

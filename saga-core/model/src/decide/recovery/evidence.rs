@@ -16,9 +16,10 @@ pub(super) fn sees_lost_period(contract: &StepContract) -> bool {
     has_effect_elsewhere(contract) && (contract.is_irreversible() || contract.detects_undo())
 }
 
-/// Like [`sees_lost_period`], for the conclusions that [`Defaults::V0`] draws from every check. Released programs rely on
-/// those to end a run without a review.
-pub(super) fn is_relied_on(at: &Situation<'_>, contract: &StepContract) -> bool {
+/// Returns whether a run may give up at this step without a review, if the step's check has found nothing.
+///
+/// [`Defaults::V0`] accepts more checks, because released programs would otherwise get new reviews.
+pub(super) fn rules_out_later_steps(at: &Situation<'_>, contract: &StepContract) -> bool {
     if at.retries.version() >= Defaults::V1 { sees_lost_period(contract) } else { has_effect_elsewhere(contract) }
 }
 
@@ -28,6 +29,7 @@ pub(super) fn would_show_an_unwind(at: &Situation<'_>, call: CallNumber) -> bool
     contract.is_some_and(|contract| contract.is_compensable() && sees_lost_period(contract))
 }
 
-fn has_effect_elsewhere(contract: &StepContract) -> bool {
+/// Returns whether the step has an effect that is not known to be in the application's tables.
+pub(super) fn has_effect_elsewhere(contract: &StepContract) -> bool {
     !contract.is_read_only() && !contract.uses_own_connection()
 }

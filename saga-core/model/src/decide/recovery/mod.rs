@@ -41,6 +41,7 @@ pub(super) use repeats::needs_lookup;
 pub(super) use signals::resume;
 
 use self::signals::Branches;
+use crate::contract::Defaults;
 use crate::decide::calls::children;
 use crate::decide::inputs::lost_inputs::{self, starts_in_doubt};
 use crate::decide::{Next, Situation};
@@ -106,7 +107,7 @@ pub(super) fn try_to_catch_up(at: &Situation<'_>) -> Option<Next> {
     if at.stop_cause().is_some() || at.has_pending_command() {
         return None;
     }
-    if is_past_lost_execution(at, state) {
+    if at.retries.version() == Defaults::V0 && is_past_lost_execution(at, state) {
         return Some(write(RecoveryEvent::CaughtUp));
     }
     // A run that sleeps for a week need not ask about a lost cancel now. By the time it wakes, an operator has probably
@@ -131,6 +132,9 @@ pub(super) fn try_to_catch_up(at: &Situation<'_>) -> Option<Next> {
 ///
 /// For example, a check finds no trace of an email that cannot be undone, so the run sends it. The lost execution must
 /// then have stopped before that email, and none of the later steps can have happened.
+///
+/// Only [`Defaults::V0`] concludes this. The step may have written to a table that was restored too, and the run would
+/// then repeat the later steps without looking them up.
 fn is_past_lost_execution(at: &Situation<'_>, state: &CatchUp) -> bool {
     let run = at.run;
     let Some(&call) = run.results_since_loss().last() else { return false };
@@ -142,7 +146,7 @@ fn is_past_lost_execution(at: &Situation<'_>, state: &CatchUp) -> bool {
     let was_found_absent = !contract.may_be_sent_again()
         && state.doubted.contains_key(&call)
         && matches!(step.status, StepStatus::Done { by: By::Reply, .. });
-    let cannot_have_been_undone = !contract.is_compensable() && evidence::is_relied_on(at, contract);
+    let cannot_have_been_undone = !contract.is_compensable() && evidence::has_effect_elsewhere(contract);
     if !(is_latest_call && was_found_absent && cannot_have_been_undone) {
         return false;
     }

@@ -5,7 +5,7 @@
 //! The saga's definition is a graph with a node for each place in the body that makes a call. The functions here start
 //! at the run's calls, follow that graph, and return the nodes with an effect. An empty set means that nothing is at risk.
 
-use super::evidence::{is_relied_on, sees_lost_period};
+use super::evidence::{rules_out_later_steps, sees_lost_period};
 use crate::contract::{Idempotency, StepContract};
 use crate::decide::Situation;
 use crate::decide::inputs::lost_inputs;
@@ -103,7 +103,7 @@ pub(super) fn after_success(at: &Situation<'_>, call: CallNumber, step: &StepSta
     let nodes = nodes_of(at, call);
     let later_effects = effects_after(at, nodes, Follow::Done);
     if let Some(contract) = definition.step(&step.step)
-        && is_relied_on(at, contract)
+        && rules_out_later_steps(at, contract)
         && step.check.look == Some(Look::NotApplied)
     {
         // A check has found no effect, and no undo can have removed one. So the step never succeeded.
