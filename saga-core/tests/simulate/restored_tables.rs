@@ -1,7 +1,7 @@
 //! Sagas that write to the application's own tables, which are restored together with the store.
 
 use super::restores::{book, find, mail, void};
-use saga_core::simulate::{Explore, World, explore};
+use saga_core::simulate::{End, Explore, World, explore};
 use saga_core::time::minutes;
 use saga_core::{
     Defaults, Environment, PlainFailure, RunsOn, Saga, StepCx, UndoCx, child, continue_as_new, saga, sleep, step,
@@ -121,15 +121,14 @@ fn a_hold_that_a_restore_brings_back_does_not_hide_a_lost_unwind() {
 }
 
 /// Does not declare `detects_undo`, so its check may read a restored table.
-#[step(compensable(undo = void), idempotent(key), verifiable(check = find))]
-pub async fn insert_row(cx: &StepCx<World>, _item: &str) -> Outcome {
-    cx.env().apply(cx.key());
-    Ok(())
+#[step(compensable(undo = void), idempotent, verifiable(check = find))]
+pub async fn hold_taken_car(_cx: &StepCx<World>, _item: &str) -> Outcome {
+    Err(PlainFailure::refused("the car is taken"))
 }
 
 #[saga(version = 1, owner = "shop")]
 pub async fn plain_rental(cx: &mut Saga) -> Outcome {
-    insert_row(cx, "car").await?;
+    hold_taken_car(cx, "car").await?;
     book(cx, "deposit").await?;
     Ok(())
 }
@@ -143,7 +142,10 @@ pub async fn monthly_plain_rental(cx: &mut Saga, month: u32) -> Outcome {
     Ok(())
 }
 
+/// After the restore the check finds no hold, and the step is refused. The run cannot rule out a deposit.
 #[test]
-fn a_check_without_detects_undo_leaves_nothing_behind_in_the_child_of_a_later_turn() {
-    restored(|| monthly_plain_rental(0)).child::<plain_rental>().faults(0).only_walks().walks(100, 1).prove();
+fn a_check_without_detects_undo_does_not_save_a_review_in_the_child_of_a_later_turn() {
+    let has_asked = |end: &End| end.children.iter().any(|child| !child.run.reviews.is_empty());
+    let rentals = restored(|| monthly_plain_rental(0)).child::<plain_rental>();
+    rentals.check("a person was asked", has_asked).replay("restored").unwrap();
 }
