@@ -8,7 +8,6 @@ use super::{Kind, Options};
 use crate::workspace::Workspace;
 use crate::{Result, files};
 use std::fmt::Write as _;
-use std::fs;
 use std::path::Path;
 
 /// A generated crate.
@@ -40,8 +39,7 @@ pub(super) fn write(workspace: &Workspace, folder: &Path, options: &Options) -> 
         format!("[workspace]\nresolver = \"3\"\nmembers = [{}]\n", members.join(", ")),
     )?;
     // Use the same dependency versions as the main workspace.
-    let lock = fs::read_to_string(workspace.root.join("Cargo.lock")).map_err(|error| format!("Cargo.lock: {error}"))?;
-    files::create(&folder.join("Cargo.lock"), &lock)?;
+    files::copy(&workspace.root.join("Cargo.lock"), &folder.join("Cargo.lock"))?;
     for krate in &crates {
         files::create(&folder.join(krate.name()).join("Cargo.toml"), manifest(*krate, &workspace.root))?;
         files::create(&folder.join(krate.name()).join("src/lib.rs"), source(*krate, "saga_core"))?;
