@@ -3,7 +3,8 @@
 //! An exporter sees only the version that it was built on. For example, `metrics-exporter-prometheus` 0.18 sees 0.24, and
 //! 0.19 sees 0.25. With one version, the users of the other would get no error, no metrics, and so no alerts.
 //!
-//! The macros take the same arguments as those of the facade. Their names must be constants or variables.
+//! The macros take a part of the facade's syntax: a name, and then `"key" => value` pairs, a slice of labels or a
+//! description. They evaluate the name twice, so pass a literal, a constant or a variable.
 
 pub use crate::{
     __counter as counter, __describe_counter as describe_counter, __describe_gauge as describe_gauge,
