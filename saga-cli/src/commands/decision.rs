@@ -45,7 +45,7 @@ fn describe_remaining(preview: &Preview) -> String {
         return format!("The journal cannot be read, so the remaining effects are unknown: {unknown}");
     }
     match describe_undos(&preview.plan, &preview.effects, |_| "remains".to_owned()) {
-        none if none.is_empty() => "No effects remain, according to the journal.".to_owned(),
+        none if none.is_empty() => text::NO_EFFECTS_REMAIN.to_owned(),
         lines => format!("These certain or possible effects remain permanently:{lines}"),
     }
 }

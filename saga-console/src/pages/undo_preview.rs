@@ -59,7 +59,7 @@ impl UndoPreview {
     fn remaining(&self, plan: &[Planned]) -> Markup {
         html! {
             @if let Some(error) = &self.unknown { p.notice.warn { "Effects may remain, but they are unknown: " (display::message(error)) } }
-            @else if plan.is_empty() { p.hint { "No effects remain, according to the journal." } }
+            @else if plan.is_empty() { p.hint { (text::NO_EFFECTS_REMAIN) } }
             @else {
                 p.hint { "These effects, certain or possible, remain and will not be undone:" }
                 (self.list(plan, |_| "remains".to_owned()))

@@ -41,6 +41,9 @@ use saga_store::audit::AuditEntry;
 /// The caveat shown below the preview of a cancel. A cancel is accepted even if the run has progressed since.
 pub const LATER_EFFECTS: &str = "Effects that the run makes in the meantime are undone too.";
 
+/// The preview of an abandon that leaves nothing. After a restore, the services may have effects that the journal lacks.
+pub const NO_EFFECTS_REMAIN: &str = "No effects remain, according to the journal.";
+
 /// Parses a saga version: `2`, or `v2` as lists print it.
 pub fn parse_version(text: &str) -> Option<u32> {
     text.strip_prefix(['v', 'V']).unwrap_or(text).parse().ok()
