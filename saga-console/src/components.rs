@@ -7,7 +7,7 @@ use crate::fields::Fields;
 use crate::layout;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::operator::{ActionOutcome, Conditions, OperatorAction, Refusal};
 use saga_operator::is_joint_name;
 use std::fmt::Display;
@@ -88,7 +88,7 @@ pub(crate) async fn submit(
 }
 
 /// Responds with a page that has a form. After a rejected submission, the response has the status of the error.
-pub(crate) fn form_page(context: &RequestContext, title: &str, content: &Markup, error: Option<FormError>) -> Response {
+pub(crate) fn form_page(context: &RequestContext, title: &str, content: &Html, error: Option<FormError>) -> Response {
     (error.map(|error| error.status).unwrap_or_default(), layout::page(context, title, content)).into_response()
 }
 
@@ -97,7 +97,7 @@ pub(crate) fn redirect(url: &str) -> Response {
 }
 
 /// Renders the error banner, if there is an error.
-pub(crate) fn form_error(form_error: Option<&FormError>) -> Markup {
+pub(crate) fn form_error(form_error: Option<&FormError>) -> Html {
     html! {
         @match form_error {
             Some(FormError { message, .. }) if message.is_empty() => span hidden data-posted {},
@@ -110,7 +110,7 @@ pub(crate) fn form_error(form_error: Option<&FormError>) -> Markup {
 /// Truncates `rows` to one page and renders the links to the previous and the next page. The caller must fetch one
 /// extra row, whose presence shows that a next page exists. `cursor` encodes a row for
 /// [`Query::pagination`](crate::query::Query::pagination).
-pub(crate) fn paginate<T>(context: &RequestContext, rows: &mut Vec<T>, cursor: impl Fn(&T) -> String) -> Markup {
+pub(crate) fn paginate<T>(context: &RequestContext, rows: &mut Vec<T>, cursor: impl Fn(&T) -> String) -> Html {
     let has_more = rows.len() > PAGE_SIZE as usize;
     rows.truncate(PAGE_SIZE as usize);
     let page = context.query.number("page").unwrap_or(1).max(1);
@@ -140,13 +140,13 @@ pub(crate) fn aria_current(is_current: bool) -> Option<&'static str> {
 }
 
 /// Wraps a filter form in a section that `console.js` collapses on a phone, unless a field is set.
-pub(crate) fn collapsible_filter(query: &Fields, filter: &Markup) -> Markup {
+pub(crate) fn collapsible_filter(query: &Fields, filter: &Html) -> Html {
     let is_used = query.first_page().filled().any(|(name, _)| !matches!(name, "state" | "before" | "zone" | "by"));
     html! { details.filters open data-used[is_used] { summary { "Filter" } (filter) } }
 }
 
 /// Renders a text input with its current value from `query`.
-pub(crate) fn text_field(query: &Fields, name: &str, label: &str) -> Markup {
+pub(crate) fn text_field(query: &Fields, name: &str, label: &str) -> Html {
     html! { label { span { (label) } input name=(name) value=[query.get(name)] autocomplete="off"; } }
 }
 
@@ -157,7 +157,7 @@ pub(crate) fn select<'a, T: Display>(
     label: &str,
     any: &str,
     options: impl IntoIterator<Item = (&'a str, T)>,
-) -> Markup {
+) -> Html {
     let chosen = query.get(name);
     html! {
         label {
@@ -171,7 +171,7 @@ pub(crate) fn select<'a, T: Display>(
 }
 
 /// Renders the one-time key that prevents duplicate submissions. See [`crate::duplicate_forms`].
-pub(crate) fn form_key() -> Markup {
+pub(crate) fn form_key() -> Html {
     html! { input type="hidden" name="once" value=(Uuid::new_v4()); }
 }
 
@@ -179,7 +179,7 @@ pub(crate) fn form_key() -> Markup {
 ///
 /// Get the token before loading the data that the page shows. If the run changes between the two reads, the token is
 /// then the older of the two, and the form is refused. In the opposite order, the user would confirm an unseen plan.
-pub(crate) fn plan_field(token: &str) -> Markup {
+pub(crate) fn plan_field(token: &str) -> Html {
     html! { input type="hidden" name="plan" value=(token); }
 }
 
@@ -187,7 +187,7 @@ pub(crate) fn plan_field(token: &str) -> Markup {
 const MAX_QUOTE_CHARS: usize = 400;
 
 /// Renders user text as a quotation, collapsed if it is long. Right-to-left text does not affect its surroundings.
-pub(crate) fn quote(text: &str) -> Markup {
+pub(crate) fn quote(text: &str) -> Html {
     let end = text.char_indices().nth(MAX_QUOTE_CHARS).map(|(end, _)| end);
     html! {
         @match end.and_then(|end| text.get(..end)) {
@@ -198,7 +198,7 @@ pub(crate) fn quote(text: &str) -> Markup {
 }
 
 /// Renders a JSON value as fields, or a hint if the user may not read payloads.
-pub(crate) fn value(context: &RequestContext, text: &str) -> Markup {
+pub(crate) fn value(context: &RequestContext, text: &str) -> Html {
     if context.operator.principal().payloads {
         crate::value::render(text)
     } else {
@@ -207,7 +207,7 @@ pub(crate) fn value(context: &RequestContext, text: &str) -> Markup {
 }
 
 /// Renders the text area for the operator's reason.
-pub(crate) fn reason_field(label: &str, required: bool, submitted: Option<&str>) -> Markup {
+pub(crate) fn reason_field(label: &str, required: bool, submitted: Option<&str>) -> Html {
     html! {
         label.wide {
             span { (label) }
@@ -217,7 +217,7 @@ pub(crate) fn reason_field(label: &str, required: bool, submitted: Option<&str>)
 }
 
 /// Renders an unavailable action with the reason why it is unavailable.
-pub(crate) fn disabled_action(name: &str, reason: &str) -> Markup {
+pub(crate) fn disabled_action(name: &str, reason: &str) -> Html {
     html! { div.offer.off aria-disabled="true" { b { (name) } small { (display::message(reason)) } } }
 }
 
@@ -228,7 +228,7 @@ pub(crate) fn action_link(
     url: &str,
     name: &str,
     hint: &str,
-) -> Markup {
+) -> Html {
     match context.forbidden(action) {
         Some(reason) => disabled_action(name, &reason),
         None => html! { a.offer href=(url) { b { (name) } small { (hint) } } },
@@ -236,7 +236,7 @@ pub(crate) fn action_link(
 }
 
 /// Renders the field in which the user types `confirmation` before an irreversible action.
-pub(crate) fn confirmation_field(confirmation: &str) -> Markup {
+pub(crate) fn confirmation_field(confirmation: &str) -> Html {
     html! {
         label.wide {
             span { "Type " b { (confirmation) } " to confirm" }

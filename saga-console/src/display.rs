@@ -1,6 +1,6 @@
 //! Formatting of times, states and names.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::journal::Reason;
 use saga_core::store::ListedState;
 use saga_core::{Status, Timestamp};
@@ -13,17 +13,17 @@ pub(crate) fn instant(at: Timestamp) -> String {
 }
 
 /// Renders a timestamp to the second. `console.js` converts it to local time.
-pub(crate) fn time(at: Timestamp) -> Markup {
+pub(crate) fn time(at: Timestamp) -> Html {
     html! { time datetime=(at) title=(at) data-local="whole" { (instant(at)) } }
 }
 
 /// Renders the time elapsed since `at`, with the timestamp as a tooltip.
-pub(crate) fn age(at: Timestamp, now: Timestamp) -> Markup {
+pub(crate) fn age(at: Timestamp, now: Timestamp) -> Html {
     html! { time datetime=(at) title=(at) { (saga_operator::text::age(now, at)) } }
 }
 
 /// Renders a past time for a column such as "Started": `just now` or `13 min ago`.
-pub(crate) fn ago(at: Timestamp, now: Timestamp) -> Markup {
+pub(crate) fn ago(at: Timestamp, now: Timestamp) -> Html {
     let elapsed = now.since(at);
     html! {
         time datetime=(at) title=(at) {
@@ -33,7 +33,7 @@ pub(crate) fn ago(at: Timestamp, now: Timestamp) -> Markup {
 }
 
 /// Renders a worker's name and the last characters of its instance ID, with the full ID as a tooltip.
-pub(crate) fn worker_label(id: &str) -> Markup {
+pub(crate) fn worker_label(id: &str) -> Html {
     let short = match id.rsplit_once('/') {
         Some((name, instance)) if instance.len() > 6 && instance.is_ascii() => {
             format!("{name}/\u{2026}{}", &instance[instance.len() - 6..])
@@ -70,7 +70,7 @@ pub(crate) fn plain(name: &str) -> String {
 }
 
 /// Renders one of the library's messages, with the names between backticks as code.
-pub(crate) fn message(text: impl std::fmt::Display) -> Markup {
+pub(crate) fn message(text: impl std::fmt::Display) -> Html {
     let text = text.to_string();
     // With an odd number of backticks, one of them is part of a name, and it is unknown which ones form pairs. The
     // message is then shown as plain text.
@@ -79,18 +79,18 @@ pub(crate) fn message(text: impl std::fmt::Display) -> Markup {
 }
 
 /// Renders a state badge.
-pub(crate) fn state(state: impl Into<ListedState>) -> Markup {
+pub(crate) fn state(state: impl Into<ListedState>) -> Html {
     let state = state.into();
     html! { span class={ "state " (state.name()) } { (state.name()) } }
 }
 
 /// Renders the state badge of a run.
-pub(crate) fn run_state(run: &Status) -> Markup {
+pub(crate) fn run_state(run: &Status) -> Html {
     state(if run.retrying.is_empty() { run.listed_state() } else { ListedState::Retrying })
 }
 
 /// Renders the tenant of a run in a list, on a line of its own.
-pub(crate) fn tenant(tenant: &str) -> Markup {
+pub(crate) fn tenant(tenant: &str) -> Html {
     html! { @if !tenant.is_empty() { small.tenant title=(tenant) { " for " (tenant) } } }
 }
 
@@ -122,8 +122,8 @@ mod tests {
 
     #[test]
     fn names_in_messages_are_code_and_stay_text() {
-        assert_eq!(message("<i> `<b>` or `c`").0, "&lt;i&gt; <code>&lt;b&gt;</code> or <code>c</code>");
-        assert_eq!(message("the key `a`b`").0, "the key `a`b`");
+        assert_eq!(message("<i> `<b>` or `c`").into_string(), "&lt;i&gt; <code>&lt;b&gt;</code> or <code>c</code>");
+        assert_eq!(message("the key `a`b`").into_string(), "the key `a`b`");
     }
 
     #[test]

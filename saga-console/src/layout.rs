@@ -5,7 +5,7 @@ use crate::state::Logout;
 use axum::extract::Path;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 
 const STYLE: &str = concat!(
     include_str!("assets/console.css"),
@@ -15,6 +15,7 @@ const STYLE: &str = concat!(
 );
 const SCRIPT: &str = include_str!("assets/console.js");
 const ICON: &str = include_str!("assets/icon.svg");
+const INLINE_ICON: Html = Html::from_already_escaped_const(ICON);
 
 /// Appended to asset URLs, so that browsers fetch the assets again after an upgrade.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -41,7 +42,7 @@ const SHORTCUTS: [(&str, &str); 7] = [
 ];
 
 /// Renders a full page, with the header and the navigation.
-pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> Markup {
+pub(crate) fn page(context: &RequestContext, title: &str, content: &Html) -> Html {
     let principal = context.operator.principal();
     // `/questions` and `/record` are the paths that earlier releases had for `/reviews` and `/audit`.
     let is_review = context.path.contains("/reviews") || context.path.contains("/questions");
@@ -63,7 +64,7 @@ pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> M
     let body = html! {
         header.top {
             a.skip href="#main" { "Skip to the content" }
-            a.brand href=(home) { (maud::PreEscaped(ICON)) "Saga console" }
+            a.brand href=(home) { (INLINE_ICON) "Saga console" }
             nav aria-label="Pages" {
                 a href=(home) aria-current=[is_home.then_some("page")] { "Overview" }
                 @for (path, name) in NAVIGATION {
@@ -96,16 +97,16 @@ pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> M
     frame(&context.base_path, title, &body)
 }
 
-fn logout_button(url: &str) -> Markup {
+fn logout_button(url: &str) -> Html {
     html! { form method="post" action=(url) { button.quiet type="submit" { "Log out" } } }
 }
 
 /// Renders a page without navigation, for a user who is not logged in.
-pub(crate) fn bare(base_path: &str, title: &str, content: &Markup) -> Markup {
-    frame(base_path, title, &html! { main.bare { h1 { (maud::PreEscaped(ICON)) (title) } (content) } })
+pub(crate) fn bare(base_path: &str, title: &str, content: &Html) -> Html {
+    frame(base_path, title, &html! { main.bare { h1 { (INLINE_ICON) (title) } (content) } })
 }
 
-fn frame(base_path: &str, title: &str, body: &Markup) -> Markup {
+fn frame(base_path: &str, title: &str, body: &Html) -> Html {
     html! {
         (DOCTYPE)
         html lang="en" {

@@ -10,7 +10,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Redirect, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 
 /// Rejects unauthenticated requests, adds the [`RequestContext`], and renders any [`PageError`] as a page.
@@ -40,7 +40,7 @@ pub(crate) async fn authenticate(State(state): State<ConsoleState>, request: Req
     }
 }
 
-fn error_page(context: &RequestContext, error: &PageError) -> Markup {
+fn error_page(context: &RequestContext, error: &PageError) -> Html {
     let title = match error.status {
         StatusCode::NOT_FOUND => "Not found",
         StatusCode::FORBIDDEN => "Not allowed",

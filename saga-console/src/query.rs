@@ -10,7 +10,7 @@ use crate::fields::Fields;
 use crate::layout;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::ClientError;
 use saga_core::store::Page;
 use std::fmt::Write;
@@ -134,7 +134,7 @@ impl<'a> Query<'a> {
 
 impl InvalidFilter {
     /// Renders the error with the filter form, so that the user can correct it, and without any rows.
-    pub(crate) fn page(&self, context: &RequestContext, title: &str, filter: &Markup) -> Response {
+    pub(crate) fn page(&self, context: &RequestContext, title: &str, filter: &Html) -> Response {
         let content = html! {
             div.title { h1 { (title) } }
             p.notice.bad role="alert" { (self.0) " No results are shown." }

@@ -1,6 +1,6 @@
 //! Renders JSON values as labelled fields and rows. Numbers keep their digits, and fields keep their order.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_operator::json;
 use serde_json::value::RawValue;
 
@@ -17,7 +17,7 @@ const MAX_BYTES: usize = 64 * 1_024;
 const MAX_CHARS: usize = 400;
 
 /// Renders JSON text, a truncated value, or a placeholder such as `[redacted]`.
-pub(crate) fn render(text: &str) -> Markup {
+pub(crate) fn render(text: &str) -> Html {
     if text.len() > MAX_BYTES || serde_json::from_str::<&RawValue>(text).is_err() {
         return raw(text);
     }
@@ -30,7 +30,7 @@ pub(crate) fn render(text: &str) -> Markup {
 }
 
 /// Renders the text of a value as it is.
-pub(crate) fn raw(text: &str) -> Markup {
+pub(crate) fn raw(text: &str) -> Html {
     let words = text.strip_prefix('[').and_then(|text| text.strip_suffix(']'));
     if words.is_some_and(|words| words.starts_with(char::is_alphabetic)) && json::items(text).is_none() {
         return html! { span.placeholder { (text) } };
@@ -42,7 +42,7 @@ fn is_composite(json: &str) -> bool {
     json.starts_with(['{', '['])
 }
 
-fn part(json: &str, depth: usize) -> Markup {
+fn part(json: &str, depth: usize) -> Html {
     if depth >= MAX_DEPTH && is_composite(json) {
         return raw(json);
     }
@@ -61,7 +61,7 @@ fn part(json: &str, depth: usize) -> Markup {
     }
 }
 
-fn object(fields: &[(String, &str)], depth: usize) -> Markup {
+fn object(fields: &[(String, &str)], depth: usize) -> Html {
     let rows = |fields: &[(String, &str)]| {
         html! {
             dl.fields {
@@ -82,7 +82,7 @@ fn object(fields: &[(String, &str)], depth: usize) -> Markup {
     }
 }
 
-fn list(items: &[&str], depth: usize) -> Markup {
+fn list(items: &[&str], depth: usize) -> Html {
     let rows = |items: &[&str], first: usize| {
         html! { ol.items start=(first) { @for item in items { li { (part(item, depth + 1)) } } } }
     };
@@ -93,7 +93,7 @@ fn list(items: &[&str], depth: usize) -> Markup {
     }
 }
 
-fn collapsed(text: &str, render: impl Fn(&str) -> Markup) -> Markup {
+fn collapsed(text: &str, render: impl Fn(&str) -> Html) -> Html {
     match text.char_indices().nth(MAX_CHARS).and_then(|(end, _)| text.get(..end)) {
         Some(start) => {
             html! { details.long { summary { (render(&format!("{start}\u{2026}"))) " " small { "show all" } } (render(text)) } }

@@ -8,7 +8,7 @@ use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageResult;
 use crate::fields::Fields;
-use maud::Markup;
+use maud::Html;
 use saga_core::operator::{ActionOutcome, FieldError, Form, OperatorAction};
 
 /// Returns the name of a control. The prefix keeps the fields of a user's type from colliding with the console's own,
@@ -67,7 +67,7 @@ pub(crate) async fn submit(
 
 /// Renders the controls. After a rejected submission, `submitted` refills them, and each error appears next to its
 /// field.
-pub(crate) fn controls(form: &Form, submitted: Option<&Fields>) -> Markup {
+pub(crate) fn controls(form: &Form, submitted: Option<&Fields>) -> Html {
     let finished = submitted.filter(|submitted| !submitted.has("add") && !submitted.has("remove"));
     let errors = finished.and_then(|submitted| fill(form, submitted).err()).unwrap_or_default();
     controls::render(form, submitted.unwrap_or(&Fields::default()), &errors)

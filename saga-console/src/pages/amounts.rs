@@ -8,7 +8,7 @@ use crate::error::PageResult;
 use crate::query::Query;
 use crate::{components, layout};
 use axum::response::IntoResponse;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::decide::State;
 use saga_core::journal::Amount;
 use saga_core::operator::{Amounts, Sums};
@@ -27,7 +27,7 @@ fn named(sums: Sums) -> [(&'static str, u64); 3] {
 }
 
 /// Renders the non-zero sums, and highlights those that need attention.
-pub(crate) fn nonzero_sums(amounts: &Amounts) -> Markup {
+pub(crate) fn nonzero_sums(amounts: &Amounts) -> Html {
     let all = amounts
         .by_currency()
         .flat_map(|(currency, sums)| named(sums).map(|(kind, units)| (kind, Amount::new(units, currency))));
@@ -44,7 +44,7 @@ pub(crate) async fn totals(
     context: &RequestContext,
     run_query: &RunQuery,
     counts: &[(ListedState, u64)],
-) -> PageResult<Markup> {
+) -> PageResult<Html> {
     let may_have_amounts = |state: &ListedState| match state {
         ListedState::Stored(state) => can_have_amounts(*state),
         _ => true,

@@ -9,7 +9,7 @@ use axum::body::Body;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use futures_util::stream;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::operator::Answer;
 use saga_core::store::audit::{AuditFilter, Recorded};
 use saga_core::store::limits::LONGEST_BATCH;
@@ -47,7 +47,7 @@ async fn parse_filter(
     Ok(Ok((filter, before)))
 }
 
-fn filter_form(query: &Fields) -> Markup {
+fn filter_form(query: &Fields) -> Html {
     html! {
         form.filter data-filter {
             (components::text_field(query, "actor", "Who"))
@@ -96,7 +96,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
     }).into_response())
 }
 
-fn row(context: &RequestContext, recorded: &Recorded, now: Timestamp) -> Markup {
+fn row(context: &RequestContext, recorded: &Recorded, now: Timestamp) -> Html {
     let record = &recorded.deed;
     let action = Some(saga_operator::text::audit_action(record)).filter(|text| !text.is_empty());
     let action = action.unwrap_or_else(|| display::plain(&record.action));
@@ -115,12 +115,12 @@ fn row(context: &RequestContext, recorded: &Recorded, now: Timestamp) -> Markup 
     }
 }
 
-fn result(recorded: &Recorded) -> Markup {
+fn result(recorded: &Recorded) -> Html {
     html! { @match &recorded.refused { Some(reason) => { span.state.review { "refused" } " " (display::message(reason)) } None => span.state.completed { "accepted" } } }
 }
 
 /// Renders audit records as a compact list, for the page of a run or a review.
-pub(crate) fn compact_list(records: &[&Recorded], now: Timestamp) -> Markup {
+pub(crate) fn compact_list(records: &[&Recorded], now: Timestamp) -> Html {
     html! {
         ol.audit-records { @for recorded in records {
             @let record = &recorded.deed;

@@ -5,7 +5,7 @@ use crate::context::RequestContext;
 use crate::display;
 use crate::error::PageResult;
 use crate::query::Query;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::decide::State;
 use saga_core::operator::{BatchOperation, ItemOutcome, ItemResult};
 use saga_core::store::{BatchRow, ListedState};
@@ -13,12 +13,7 @@ use saga_operator::RunNames;
 use saga_operator::text::{NOTE_WARNING, outcome_details, run_count};
 
 /// Summarizes the current states, since an accepted request may not have taken effect yet, and offers the next batch.
-pub(super) fn summary(
-    context: &RequestContext,
-    batch: &BatchRow,
-    outcomes: &[ItemOutcome],
-    is_running: bool,
-) -> Markup {
+pub(super) fn summary(context: &RequestContext, batch: &BatchRow, outcomes: &[ItemOutcome], is_running: bool) -> Html {
     let describe = |(state, count): (ListedState, usize)| match state {
         ListedState::Stored(State::Review) => format!("{count} waiting for a decision"),
         state => format!("{count} {}", state.name()),
@@ -48,7 +43,7 @@ pub(super) fn summary(
 }
 
 /// Renders one page of the runs, with links that filter them. Those with a note or a refusal come first.
-pub(super) async fn table(context: &RequestContext, batch: &BatchRow, outcomes: &[ItemOutcome]) -> PageResult<Markup> {
+pub(super) async fn table(context: &RequestContext, batch: &BatchRow, outcomes: &[ItemOutcome]) -> PageResult<Html> {
     // All outcomes are in memory, so the page's number is enough. The shared paginator also puts a cursor named `after`
     // into its links, which stays empty here.
     let mut query = Query::new(&context.query).allow(&["after"]);
@@ -79,7 +74,7 @@ pub(super) async fn table(context: &RequestContext, batch: &BatchRow, outcomes: 
     })
 }
 
-fn row(context: &RequestContext, item: &ItemOutcome, names: &RunNames) -> Markup {
+fn row(context: &RequestContext, item: &ItemOutcome, names: &RunNames) -> Html {
     let details = outcome_details(item);
     html! {
         tr data-row {

@@ -11,7 +11,7 @@ use crate::extractors::BatchPath;
 use crate::fields::Fields;
 use crate::query::{InvalidFilter, Query, pagination_only};
 use crate::{display, layout};
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::operator::{
     ActionOutcome, BatchAction, BatchOperation, BatchPreview, BatchSelection, ItemOutcome, OperatorAction, Refusal,
     RunGroup,
@@ -33,7 +33,7 @@ const EXAMPLES: usize = 3;
 /// The page of a larger batch is not polled at the fast rate, because it reads every run.
 const MAX_POLLED_FAST: usize = 2_000;
 
-pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
+pub(crate) async fn list(context: RequestContext) -> PageResult<Html> {
     let operator = &context.operator;
     let pagination = pagination_only(&context.query, |batch| batch.parse().ok())?;
     let by_cursor = |batch, limit| operator.batches_after(batch, limit);
@@ -87,7 +87,7 @@ fn is_running_here(context: &RequestContext, batch: &BatchRow) -> bool {
 }
 
 /// Renders the status badge. The tooltips keep the wording of 0.1.0, which programs may match on.
-fn status_badge(context: &RequestContext, batch: &BatchRow, missing_restarts: usize) -> Markup {
+fn status_badge(context: &RequestContext, batch: &BatchRow, missing_restarts: usize) -> Html {
     html! {
         @if batch.stopped.is_some() { span.state.cancelled { "stopped" } }
         @else if is_running_here(context, batch) { span.state.running { "in progress" } }
@@ -171,7 +171,7 @@ fn parse_request(fields: &Fields, now: Timestamp) -> Result<(Selection, Option<B
 }
 
 /// Renders the form for choosing an action. Hidden fields carry the filter.
-fn action_form(query: &Fields) -> Markup {
+fn action_form(query: &Fields) -> Html {
     html! {
         form.filter {
             @for (name, text) in query.filled().filter(|(name, _)| !matches!(*name, "do" | "to")) {
@@ -239,7 +239,7 @@ async fn preview_section(
     action: BatchOperation,
     now: Timestamp,
     form_error: Option<&FormError>,
-) -> PageResult<((usize, usize), Markup)> {
+) -> PageResult<((usize, usize), Html)> {
     let name = action.name();
     let user_id = &context.operator.principal().actor.id;
     let forbidden = context.forbidden(&OperatorAction::StartBatch {
@@ -317,7 +317,7 @@ fn confirmation(preview: &BatchPreview) -> Option<String> {
 }
 
 /// Renders the total, and the included and the skipped runs by group.
-async fn accounting(context: &RequestContext, preview: &BatchPreview) -> PageResult<Markup> {
+async fn accounting(context: &RequestContext, preview: &BatchPreview) -> PageResult<Html> {
     let mut examples = Vec::new();
     for group in preview.included.iter().chain(&preview.skipped) {
         examples.extend(group.runs.iter().take(EXAMPLES));
@@ -340,7 +340,7 @@ async fn accounting(context: &RequestContext, preview: &BatchPreview) -> PageRes
     })
 }
 
-fn groups(context: &RequestContext, groups: &[RunGroup], examples: &BTreeMap<RunId, String>) -> Markup {
+fn groups(context: &RequestContext, groups: &[RunGroup], examples: &BTreeMap<RunId, String>) -> Html {
     html! {
         @for RunGroup { description, runs, .. } in groups {
             li.break {

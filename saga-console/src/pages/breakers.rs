@@ -6,13 +6,13 @@ use crate::context::RequestContext;
 use crate::display;
 use crate::error::PageResult;
 use crate::fields::Fields;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::operator::{BreakerState, BreakerView, OperatorAction};
 use saga_operator::text::parse_duration;
 use std::time::Duration;
 
 /// Describes the state of a breaker, and what happens next.
-pub(crate) fn status(context: &RequestContext, breaker: &BreakerView) -> Markup {
+pub(crate) fn status(context: &RequestContext, breaker: &BreakerView) -> Html {
     html! {
         p.notice.bad[breaker.state == BreakerState::Open].warn[matches!(breaker.state, BreakerState::Recovering | BreakerState::Maintenance)] {
             "The circuit breaker " a href=(context.url("/breakers")) { (breaker.name) }
@@ -60,7 +60,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
     Ok(components::form_page(context, "Circuit breakers", &content, form_error))
 }
 
-fn form(context: &RequestContext, breaker: &BreakerView, opens: bool, submitted: Option<&Fields>) -> Markup {
+fn form(context: &RequestContext, breaker: &BreakerView, opens: bool, submitted: Option<&Fields>) -> Html {
     let (path, name, effect) = match breaker.state {
         _ if opens => ("/breakers/open", "Open for maintenance", "No call is sent until the window ends"),
         BreakerState::Maintenance => ("/breakers/close", "End the maintenance", "Traffic rises if the service answers"),

@@ -5,7 +5,7 @@ use crate::context::RequestContext;
 use crate::display;
 use crate::error::PageResult;
 use crate::fields::Fields;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::Timestamp;
 use saga_core::journal::{Action, Phase, Reason};
 use saga_core::operator::{FailureCause, Right};
@@ -25,7 +25,7 @@ const SUGGESTIONS: [(Action, &str, &str); 3] = [
 ];
 
 /// Renders the causes. `tenant` is the tenant that they were narrowed to.
-pub(crate) fn table(context: &RequestContext, causes: &[FailureCause], tenant: Option<&str>, now: Timestamp) -> Markup {
+pub(crate) fn table(context: &RequestContext, causes: &[FailureCause], tenant: Option<&str>, now: Timestamp) -> Html {
     if causes.is_empty() {
         return html! { p.empty { "No step is failing." } };
     }
@@ -87,7 +87,7 @@ pub(crate) async fn other_reviews(
     context: &RequestContext,
     saga: Option<&str>,
     tenant: Option<&str>,
-) -> PageResult<Markup> {
+) -> PageResult<Html> {
     let mut links = Vec::new();
     for reason in [Reason::JournalBroken, Reason::DefinitionMissing, Reason::Discrepancy] {
         let filter = ReviewFilter { saga: saga.map(str::to_owned), reason: Some(reason), ..ReviewFilter::default() };

@@ -1,6 +1,6 @@
 //! A stacked bar chart.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 const TOP_MARGIN: u64 = 20;
 
@@ -14,7 +14,7 @@ pub(crate) struct Column {
 
 /// Draws the chart, with the tallest bar `max_height` pixels high. Widths are percentages, so that it fits any window
 /// without scaling its text.
-pub(crate) fn stacked_bars(columns: &[Column], max_height: u64, description: &str) -> Markup {
+pub(crate) fn stacked_bars(columns: &[Column], max_height: u64, description: &str) -> Html {
     let sum = |column: &Column| column.parts.iter().map(|(_, count, _)| count).sum::<u64>();
     let max = columns.iter().map(sum).max().unwrap_or_default().max(1);
     let base = TOP_MARGIN + max_height;

@@ -8,7 +8,7 @@ use crate::context::RequestContext;
 use crate::display;
 use crate::fields::Fields;
 use crate::{components, value_form};
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::journal::{Action, Reason};
 use saga_core::operator::{
     DecisionPreviews, Expected, Form, Offer, OperatorAction, Proposed, Refusal, ReviewView, StepPage,
@@ -43,19 +43,19 @@ impl ReviewForms<'_> {
     }
 
     /// Returns the wording of a decision, and the effects that it changes. The proposer and the approver see the same.
-    fn preview(&self, action: Action) -> (DecisionText, Markup) {
+    fn preview(&self, action: Action) -> (DecisionText, Html) {
         let preview = self.previews.of(action);
         (text::decision(self.review, action, &preview), self.plan.consequences(&preview.consequences))
     }
 
-    fn preview_of_skip(&self) -> (DecisionText, Markup) {
+    fn preview_of_skip(&self) -> (DecisionText, Html) {
         let preview = self.previews.of_skip();
         (text::skip(self.review, &preview), self.plan.consequences(&preview.consequences))
     }
 }
 
 /// Renders the forms. `other_actions` are links to actions that can settle the review without a decision.
-pub(crate) fn decisions(forms: &ReviewForms<'_>, other_actions: &Markup) -> Markup {
+pub(crate) fn decisions(forms: &ReviewForms<'_>, other_actions: &Html) -> Html {
     let review = forms.review;
     html! {
         h2 { @if forms.asks_for_answer() { "Your answer" } @else { "Decisions" } }
@@ -71,7 +71,7 @@ pub(crate) fn decisions(forms: &ReviewForms<'_>, other_actions: &Markup) -> Mark
 }
 
 /// Renders a proposal that awaits approval, with everything that the proposer saw.
-fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
+fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Html {
     let is_own = forms.context.operator.is_self(&proposed.by);
     let (DecisionText { label, description, .. }, consequences) =
         if forms.plans.proposes_skip { forms.preview_of_skip() } else { forms.preview(proposed.action) };
@@ -123,11 +123,11 @@ fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
 }
 
 /// Explains why this person cannot approve a proposal.
-pub(crate) fn approval_refusal(refusal: &Refusal) -> Markup {
+pub(crate) fn approval_refusal(refusal: &Refusal) -> Html {
     html! { p.hint { "A second person must approve. " @if *refusal == Refusal::OwnProposal { "This proposal is yours." } @else { (display::message(refusal)) } } }
 }
 
-fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
+fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Html {
     let (DecisionText { label, description, .. }, consequences) = forms.preview(offer.action);
     let approval_hint = if offer.two_people { " A second person must approve." } else { "" };
     if let Some(reason) = &offer.refused {
@@ -174,8 +174,8 @@ fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
 }
 
 /// Renders the form of a skip, if that is offered. It needs the same role and approval as `mark`.
-fn skip_form(forms: &ReviewForms<'_>, mark: &Offer) -> Markup {
-    let Some(token) = &forms.plans.skip_token else { return Markup::default() };
+fn skip_form(forms: &ReviewForms<'_>, mark: &Offer) -> Html {
+    let Some(token) = &forms.plans.skip_token else { return Html::default() };
     let (DecisionText { label, description, .. }, consequences) = forms.preview_of_skip();
     if let Some(reason) = &mark.refused {
         return components::disabled_action(&label, reason);
@@ -199,7 +199,7 @@ fn skip_form(forms: &ReviewForms<'_>, mark: &Offer) -> Markup {
 }
 
 /// Renders the form for a signal. It is collapsed while another answer awaits approval.
-fn answer_form(forms: &ReviewForms<'_>, offer: &Offer, form: &Form) -> Markup {
+fn answer_form(forms: &ReviewForms<'_>, offer: &Offer, form: &Form) -> Html {
     let submitted = Some(forms.submitted).filter(|submitted| submitted.get("action") == Some("answer"));
     let has_proposal = forms.review.proposed.is_some();
     let sheet = html! {
@@ -234,7 +234,7 @@ pub(crate) fn confirmation(action: Action, reason: Reason) -> &'static str {
     }
 }
 
-fn assignment_and_notes(forms: &ReviewForms<'_>) -> Markup {
+fn assignment_and_notes(forms: &ReviewForms<'_>) -> Html {
     let context = forms.context;
     let review = forms.review;
     let submitted = forms.submitted;

@@ -2,7 +2,7 @@
 
 use super::graph_layout::{Edge, HEIGHT, NodeBox, lay_out};
 use crate::context::RequestContext;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_operator::diagram::{self, Diagram, Here, Kind, Node, Visit};
 
 /// The number of characters after which an edge label wraps.
@@ -16,7 +16,7 @@ const MAX_SHRINKING_WIDTH: i32 = 500;
 const MAX_FITTING_WIDTH: i32 = 900;
 
 /// Draws the diagram of a run, with its position in words and a key.
-pub(crate) fn draw_run(context: &RequestContext, diagram: &Diagram) -> Markup {
+pub(crate) fn draw_run(context: &RequestContext, diagram: &Diagram) -> Html {
     let at = |here: Here| {
         let nodes = diagram.nodes.iter().filter(move |node| node.mark.here == Some(here));
         nodes.map(Node::label).collect::<Vec<_>>().join(", ")
@@ -33,7 +33,7 @@ pub(crate) fn draw_run(context: &RequestContext, diagram: &Diagram) -> Markup {
     }
 }
 
-pub(crate) fn draw(context: &RequestContext, diagram: &Diagram) -> Markup {
+pub(crate) fn draw(context: &RequestContext, diagram: &Diagram) -> Html {
     let widths: Vec<i32> = diagram.nodes.iter().map(|node| width(node.label(), &caption(node))).collect();
     let edge = |edge: &diagram::Edge| Edge {
         from: edge.from,
@@ -83,7 +83,7 @@ pub(crate) fn draw(context: &RequestContext, diagram: &Diagram) -> Markup {
     }
 }
 
-fn draw_node(node: &Node, NodeBox { x, y, width }: NodeBox) -> Markup {
+fn draw_node(node: &Node, NodeBox { x, y, width }: NodeBox) -> Html {
     let left = x - width / 2;
     let right = x + width / 2;
     let caption = caption(node);

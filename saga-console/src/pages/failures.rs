@@ -15,7 +15,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use jiff::{Span, ToSpan};
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::Timestamp;
 use saga_core::decide::State;
 use saga_core::store::{ListedState, RunQuery};
@@ -178,7 +178,7 @@ fn runs_url(context: &RequestContext, bar: &Bar, state: &str) -> String {
     context.url(format_args!("/runs{}", list.query_string()))
 }
 
-fn chart(bars: &[Bar], daily: bool, summary: &str, bar_label: impl Fn(&Bar) -> String) -> Markup {
+fn chart(bars: &[Bar], daily: bool, summary: &str, bar_label: impl Fn(&Bar) -> String) -> Html {
     let column = |(position, bar): (usize, &Bar)| {
         let part = |(state, count): (ListedState, u64)| {
             (state.name(), count, format!("{}: {count} {state}, of {} started", bar_label(bar), bar.started))

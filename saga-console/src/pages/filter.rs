@@ -5,7 +5,7 @@ use crate::fields::Fields;
 use crate::query::Query;
 use crate::{calendar, display};
 use jiff::tz::TimeZone;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::Timestamp;
 use saga_core::journal::Reason;
 use saga_core::operator::open_states;
@@ -66,7 +66,7 @@ pub(crate) fn code(query: &mut Query<'_>) -> Option<String> {
 }
 
 /// Renders the fields for [`code`].
-pub(crate) fn code_fields(query: &Fields) -> Markup {
+pub(crate) fn code_fields(query: &Fields) -> Html {
     html! {
         (text_field(query, "code", "Error code"))
         @if query.get("no_code").is_some() {
@@ -84,7 +84,7 @@ const AGES: [(&str, &str); 6] =
     [("5m", "5 minutes"), ("1h", "an hour"), ("6h", "6 hours"), ("1d", "a day"), ("7d", "a week"), ("30d", "30 days")];
 
 /// Renders the filter form. Rarely used fields are collapsed unless one of them is set.
-pub(crate) fn form(query: &Fields) -> Markup {
+pub(crate) fn form(query: &Fields) -> Html {
     let advanced = ["version", "tenant", "reference", "older", "within", "still", "from", "until"];
     let is_open = advanced.iter().any(|name| query.get(name).is_some());
     let date_field = |name: &str, label: &str| {

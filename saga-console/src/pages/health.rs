@@ -7,7 +7,7 @@ use crate::display;
 use crate::error::PageResult;
 use crate::fields::Fields;
 use crate::query::Query;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::journal::QUARANTINE_REVIEW;
 use saga_core::operator::{ActionOutcome, OperatorAction};
 use saga_core::store::limits::LONGEST_BATCH;
@@ -144,7 +144,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
 }
 
 /// Renders the form that removes old runs.
-fn purge_form(context: &RequestContext, keys: &str, form_error: Option<&FormError>) -> Markup {
+fn purge_form(context: &RequestContext, keys: &str, form_error: Option<&FormError>) -> Html {
     let submitted = |name: &str| form_error.and_then(|form_error| form_error.submitted.get(name));
     if let Some(reason) = context.forbidden(&OperatorAction::Purge { ended_for: Duration::MAX }) {
         return components::disabled_action("Remove old runs", &reason);

@@ -7,7 +7,7 @@ use crate::display;
 use crate::error::{PageError, PageResult};
 use crate::fields::Fields;
 use crate::query::pagination_only;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::Timestamp;
 use saga_core::operator::{MessageDetails, OperatorAction, UndeliveredPlace};
 use saga_operator::text::message_state;
@@ -63,7 +63,7 @@ fn parse_cursor(text: &str) -> Option<UndeliveredPlace> {
     Some(UndeliveredPlace { dead_since, written, message: parts.next()?.parse().ok()? })
 }
 
-fn row(context: &RequestContext, details: &MessageDetails, plans: &(FormPlan, FormPlan), now: Timestamp) -> Markup {
+fn row(context: &RequestContext, details: &MessageDetails, plans: &(FormPlan, FormPlan), now: Timestamp) -> Html {
     let message = &details.row;
     html! {
         tr data-row {
@@ -86,7 +86,7 @@ fn row(context: &RequestContext, details: &MessageDetails, plans: &(FormPlan, Fo
     }
 }
 
-fn decision_forms(context: &RequestContext, details: &MessageDetails, (retry, skip): &(FormPlan, FormPlan)) -> Markup {
+fn decision_forms(context: &RequestContext, details: &MessageDetails, (retry, skip): &(FormPlan, FormPlan)) -> Html {
     let hidden = |plan: &FormPlan| {
         html! {
             (components::form_key())

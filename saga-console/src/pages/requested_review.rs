@@ -3,7 +3,7 @@
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageResult;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::RunId;
 use saga_core::operator::OperatorAction;
 use saga_operator::Stopped;
@@ -11,9 +11,9 @@ use saga_operator::text::{NOT_STOPPED_YET, TAKE_OVER};
 use std::time::Duration;
 
 /// Renders the form if the run is retrying, and the user may take it over.
-pub(super) async fn form(context: &RequestContext, run: RunId, form_error: Option<&FormError>) -> PageResult<Markup> {
+pub(super) async fn form(context: &RequestContext, run: RunId, form_error: Option<&FormError>) -> PageResult<Html> {
     if context.plan(OperatorAction::TakeOver { run }).await?.refusal.is_some() {
-        return Ok(Markup::default());
+        return Ok(Html::default());
     }
     if context.operator.wait_until_stopped(run, Duration::ZERO).await? == Stopped::NotYet {
         return Ok(html! { p.hint #take-over-pending { "An operator is taking the run over. " (NOT_STOPPED_YET) } });

@@ -8,7 +8,7 @@ use crate::display;
 use crate::error::PageResult;
 use crate::extractors::RunPath;
 use crate::fields::Fields;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::decide::State;
 use saga_core::operator::{ActionOutcome, Expected, OperatorAction, Restart, RunDetails, RunPage};
 use saga_core::{RunId, Timestamp};
@@ -19,7 +19,7 @@ pub(crate) fn empty_action(run: RunId) -> OperatorAction {
 }
 
 /// Renders the link to the run that has replaced another, if there is one.
-pub(super) fn link(context: &RequestContext, restart: Option<&RunId>) -> Markup {
+pub(super) fn link(context: &RequestContext, restart: Option<&RunId>) -> Html {
     html! { @if let Some(run) = restart { " " small { a href=(context.run_url(*run)) { "restarted" } } } }
 }
 
@@ -55,7 +55,7 @@ async fn form_page(context: &RequestContext, run: RunId, form_error: Option<Form
 }
 
 /// Renders the reasons why another run may be a mistake.
-fn warnings(context: &RequestContext, page: &RunPage, restarts: &[Restart], now: Timestamp) -> Markup {
+fn warnings(context: &RequestContext, page: &RunPage, restarts: &[Restart], now: Timestamp) -> Html {
     let state = page.status.state;
     html! {
         @for Restart { run, by, at, .. } in restarts {
@@ -66,7 +66,7 @@ fn warnings(context: &RequestContext, page: &RunPage, restarts: &[Restart], now:
     }
 }
 
-fn stored_form(page: &RunPage, version: u32, plan: &FormPlan, form_error: Option<&FormError>) -> Markup {
+fn stored_form(page: &RunPage, version: u32, plan: &FormPlan, form_error: Option<&FormError>) -> Html {
     html! {
         @match &plan.refusal {
             Some(reason) => p.notice.warn { "Not possible: " (display::message(reason)) "." },
@@ -90,7 +90,7 @@ fn input_form(
     seen: usize,
     expected: Option<&Expected>,
     form_error: Option<&FormError>,
-) -> Markup {
+) -> Html {
     let submitted = |name: &str| form_error.and_then(|form_error| form_error.submitted.get(name)).map(str::to_owned);
     let original = if shows_input { page.inputs.as_ref() } else { None };
     let inputs = submitted("inputs").or_else(|| original.cloned());

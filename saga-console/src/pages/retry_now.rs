@@ -3,12 +3,12 @@
 use crate::components;
 use crate::context::RequestContext;
 use crate::error::PageResult;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::RunId;
 use saga_core::operator::OperatorAction;
 
 /// Renders the form if the run or one of its descendants is in backoff, and the user may end it.
-pub(super) async fn form(context: &RequestContext, run: RunId) -> PageResult<Markup> {
+pub(super) async fn form(context: &RequestContext, run: RunId) -> PageResult<Html> {
     let plan = context.plan(OperatorAction::RetryNow { run }).await?;
     Ok(html! {
         @if plan.refusal.is_none() {

@@ -14,7 +14,7 @@ use crate::display;
 use crate::error::{PageError, PageResult};
 use crate::extractors::ReviewPath;
 use crate::fields::Fields;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::journal::{Action, Reason};
 use saga_core::operator::{CarriedOut, HistoryEntry, ReviewView, RunDetails, RunPage, StepPage};
 use saga_core::store::audit::Recorded;
@@ -120,7 +120,7 @@ pub(crate) async fn page(
 }
 
 /// Renders the review's question with its runbook. The book has no fixed address, so its page is only named.
-fn question(context: &RequestContext, view: &ReviewView, guidance: &Guidance) -> Markup {
+fn question(context: &RequestContext, view: &ReviewView, guidance: &Guidance) -> Html {
     html! {
         section #question .notice aria-label="The question" {
             h2 { (display::message(guidance.question)) }
@@ -133,11 +133,11 @@ fn question(context: &RequestContext, view: &ReviewView, guidance: &Guidance) ->
 }
 
 /// Renders a link to the signal form, if sending a signal is one answer to the review.
-fn signal_link(context: &RequestContext, view: &ReviewView, run_page: &RunPage) -> Markup {
+fn signal_link(context: &RequestContext, view: &ReviewView, run_page: &RunPage) -> Html {
     let asks_for_signal = matches!(Code::of(&view.last), Some(Code::UnreadableSignal | Code::RestoredStop));
     let can_receive = !run_page.status.state.is_terminal() && !run_page.status.cancel_requested;
     if !asks_for_signal || !can_receive || view.offers.is_empty() {
-        return Markup::default();
+        return Html::default();
     }
     let url = context.url(format_args!("/runs/{}/signal", view.run));
     let action = super::signal::empty_action(view.run);
@@ -152,7 +152,7 @@ fn warnings(
     view: &ReviewView,
     failed: Option<&HistoryEntry>,
     now: Timestamp,
-) -> Markup {
+) -> Html {
     let is_open = !view.offers.is_empty();
     let rejection = context.operator.proposal_rejection(run_page, view.review);
     let closed_by = if is_open && view.proposed.is_none() { rejection } else { None };
@@ -175,7 +175,7 @@ fn warnings(
 }
 
 /// Renders whether a worker has carried out the submitted decision.
-fn decision_status(context: &RequestContext, view: &ReviewView, carried_out: &CarriedOut, was_skipped: bool) -> Markup {
+fn decision_status(context: &RequestContext, view: &ReviewView, carried_out: &CarriedOut, was_skipped: bool) -> Html {
     let run = view.run;
     html! {
         @match carried_out {
@@ -199,7 +199,7 @@ fn decision_status(context: &RequestContext, view: &ReviewView, carried_out: &Ca
 
 /// Renders the result of the attempt that the decision triggered. It is a separate section, so that its updates do not
 /// move the links above it.
-fn outcome(step: Option<&StepPage>, carried_out: Option<&CarriedOut>) -> Markup {
+fn outcome(step: Option<&StepPage>, carried_out: Option<&CarriedOut>) -> Html {
     let makes_attempt = |action: &Action| matches!(action, Action::Retry | Action::Verify | Action::Compensate);
     let was_attempted = matches!(carried_out, Some(CarriedOut::Yes { action }) if makes_attempt(action));
     let last = match step {
@@ -221,7 +221,7 @@ fn evidence(
     review_facts: &ReviewFacts,
     last: &FailureReport,
     now: Timestamp,
-) -> Markup {
+) -> Html {
     let run_page = &details.page;
     let run_amounts = Some(&details.amounts).filter(|amounts| !amounts.is_empty());
     let waits_until = if view.decided.is_none() { run_page.status.until } else { None };
@@ -279,7 +279,7 @@ fn evidence(
 }
 
 /// Renders the notes and actions on this review, oldest first.
-fn notes(records: &[Recorded], review: u32, now: Timestamp) -> Markup {
+fn notes(records: &[Recorded], review: u32, now: Timestamp) -> Html {
     // Records about the whole run are relevant to each of its reviews.
     let related: Vec<&Recorded> =
         records.iter().filter(|recorded| recorded.deed.review.is_none_or(|number| number == review)).collect();

@@ -3,13 +3,13 @@
 use super::steps::{input, remote_link};
 use crate::context::RequestContext;
 use crate::{components, display};
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::CallNumber;
 use saga_core::operator::RunDetails;
 use saga_operator::{ReviewFacts, ReviewedStep};
 
 /// Renders a row of a list of facts for each `once` key.
-pub(super) fn once_keys(context: &RequestContext, facts: &ReviewFacts) -> Markup {
+pub(super) fn once_keys(context: &RequestContext, facts: &ReviewFacts) -> Html {
     html! {
         @for key in &facts.once {
             dt { code { "once" } " key" }
@@ -29,7 +29,7 @@ pub(super) fn once_keys(context: &RequestContext, facts: &ReviewFacts) -> Markup
 }
 
 /// Renders the signals and the steps for a review of the whole run.
-pub(super) fn signals_and_steps(context: &RequestContext, details: &RunDetails, facts: &ReviewFacts) -> Markup {
+pub(super) fn signals_and_steps(context: &RequestContext, details: &RunDetails, facts: &ReviewFacts) -> Html {
     html! {
         @if !facts.signals.is_empty() {
             h2 { "Signals received" }
@@ -51,7 +51,7 @@ pub(super) fn later_steps(
     details: &RunDetails,
     facts: &ReviewFacts,
     call: CallNumber,
-) -> Markup {
+) -> Html {
     let later = Vec::from_iter(facts.steps.iter().filter(|step| step.call > call));
     html! {
         @if !later.is_empty() { h2 { "Later steps" } }
@@ -59,7 +59,7 @@ pub(super) fn later_steps(
     }
 }
 
-fn step_facts(context: &RequestContext, details: &RunDetails, step: &ReviewedStep) -> Markup {
+fn step_facts(context: &RequestContext, details: &RunDetails, step: &ReviewedStep) -> Html {
     html! {
         dl.facts {
             dt { "Step" } dd { b { (step.step) } ": " (step.state) }

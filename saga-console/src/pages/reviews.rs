@@ -9,7 +9,7 @@ use crate::fields::Fields;
 use crate::query::Query;
 use crate::{display, layout};
 use axum::response::IntoResponse;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::journal::Reason;
 use saga_core::operator::{Answer, ReviewView, Right};
 use saga_core::store::{ReviewFilter, ReviewQuery};
@@ -99,7 +99,7 @@ async fn selection(
     reviews: &[ReviewView],
     action: Option<&str>,
     now: Timestamp,
-) -> PageResult<Markup> {
+) -> PageResult<Html> {
     let selectable = context.operator.may_not(Right::Act).is_none() && reviews.iter().any(is_selectable);
     let table = list_table(context, reviews, selectable, now).await?;
     Ok(html! {
@@ -124,13 +124,13 @@ fn is_selectable(review: &ReviewView) -> bool {
 }
 
 /// Like [`proposed_rewinds`], but only for a user who can approve them.
-pub(crate) async fn rewinds_to_approve(context: &RequestContext, query: &ReviewQuery) -> PageResult<Vec<Markup>> {
+pub(crate) async fn rewinds_to_approve(context: &RequestContext, query: &ReviewQuery) -> PageResult<Vec<Html>> {
     let can_approve = context.operator.may_not(Right::Approve).is_none();
     if can_approve { proposed_rewinds(context, query).await } else { Ok(Vec::new()) }
 }
 
 /// Renders a notice for each rewind that others have proposed.
-async fn proposed_rewinds(context: &RequestContext, query: &ReviewQuery) -> PageResult<Vec<Markup>> {
+async fn proposed_rewinds(context: &RequestContext, query: &ReviewQuery) -> PageResult<Vec<Html>> {
     let rewinds = context.operator.rewinds_awaiting_approval(&query.filter).await?;
     let matching = rewinds.iter().filter(|(row, _)| query.access.allows_tenant(&row.tenant));
     Ok(matching
@@ -139,7 +139,7 @@ async fn proposed_rewinds(context: &RequestContext, query: &ReviewQuery) -> Page
 }
 
 /// Lists the decisions, answers and rewinds that others have proposed.
-async fn proposals(context: &RequestContext, review_filter: ReviewQuery, form: &Markup) -> PageResult {
+async fn proposals(context: &RequestContext, review_filter: ReviewQuery, form: &Html) -> PageResult {
     let operator = &context.operator;
     let notices = proposed_rewinds(context, &review_filter).await?;
     let mut reviews = operator.query_reviews_awaiting_approval(review_filter.clone(), PAGE_SIZE + 1).await?;
@@ -160,7 +160,7 @@ async fn proposals(context: &RequestContext, review_filter: ReviewQuery, form: &
     Ok(layout::page(context, "Reviews", &content).into_response())
 }
 
-fn form(context: &RequestContext) -> Markup {
+fn form(context: &RequestContext) -> Html {
     let query = &context.query;
     let user_id = &context.operator.principal().actor.id;
     let is_set = |name: &str| query.get(name).and_then(yes_or_no) == Some(true);
@@ -190,7 +190,7 @@ pub(crate) async fn list_table(
     reviews: &[ReviewView],
     selectable: bool,
     now: Timestamp,
-) -> PageResult<Markup> {
+) -> PageResult<Html> {
     let amounts = context.operator.amounts_in_review(reviews).await?;
     let names = context.operator.run_names(reviews.iter().map(|review| review.key.as_str()).collect()).await?;
     Ok(html! {
@@ -214,7 +214,7 @@ fn short_message(review: &ReviewView) -> String {
     }
 }
 
-fn cells(context: &RequestContext, review: &ReviewView, name: &str, now: Timestamp) -> Markup {
+fn cells(context: &RequestContext, review: &ReviewView, name: &str, now: Timestamp) -> Html {
     let last = &review.last;
     let message = short_message(review);
     html! {
@@ -244,7 +244,7 @@ pub(crate) fn title(review: &ReviewView) -> String {
 }
 
 /// Renders the status badge of a review.
-pub(crate) fn status_badge(review: &ReviewView) -> Markup {
+pub(crate) fn status_badge(review: &ReviewView) -> Html {
     html! {
         @match (&review.decided, &review.proposed) {
             (Some(Answer::Already { by, what, .. }), _) if review.offers.is_empty() => {

@@ -9,7 +9,7 @@ use crate::error::{PageError, PageResult};
 use crate::extractors::RunPath;
 use crate::fields::Fields;
 use crate::query::Query;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::operator::{ActionOutcome, ActionPlan, OperatorAction, RewindPreview, SeenRewind};
 use saga_core::{CallNumber, RunId, Timestamp};
 use saga_operator::text::undo_for_rewind;
@@ -23,7 +23,7 @@ pub(crate) fn link(context: &RequestContext, run: RunId, to: CallNumber) -> Stri
 }
 
 /// Renders the link to the form, or the reason why the run cannot be rewound to any step.
-pub(crate) async fn offer(context: &RequestContext, run: RunId) -> PageResult<Markup> {
+pub(crate) async fn offer(context: &RequestContext, run: RunId) -> PageResult<Html> {
     if let Err(reason) = context.operator.possible_rewinds(run, 1).await? {
         return Ok(components::disabled_action(TITLE, &reason));
     }
@@ -33,7 +33,7 @@ pub(crate) async fn offer(context: &RequestContext, run: RunId) -> PageResult<Ma
 }
 
 /// Renders the notice that other pages show for a proposed rewind.
-pub(crate) fn notice(context: &RequestContext, preview: &RewindPreview, run: &str) -> Markup {
+pub(crate) fn notice(context: &RequestContext, preview: &RewindPreview, run: &str) -> Html {
     html! {
         @if let Some(proposal) = &preview.proposed {
             p.notice.warn {
@@ -94,7 +94,7 @@ fn preview_form(
     effects: &UndoPreview,
     submitted: Option<&str>,
     now: Timestamp,
-) -> Markup {
+) -> Html {
     if let Some(reason) = &preview.refused {
         return html! { p.notice.warn { "Not possible: " (display::message(reason)) "." } };
     }

@@ -2,10 +2,10 @@
 
 use crate::context::RequestContext;
 use crate::layout;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::operator::Right;
 
-pub(crate) async fn show(context: RequestContext) -> Markup {
+pub(crate) async fn show(context: RequestContext) -> Html {
     let principal = context.operator.principal();
     let content = html! {
         div.title { h1 { "Your permissions" } }

@@ -7,7 +7,7 @@ use crate::context::{FormPlan, RequestContext};
 use crate::display;
 use crate::error::PageResult;
 use crate::extractors::RunPath;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::RunId;
 use saga_core::operator::{Amounts, HistoryEntry, OperatorAction, RunPage};
 use saga_core::store::{ListedState, ReviewFilter};
@@ -50,8 +50,8 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
     let in_children = if has_children { operator.amounts_of_children(run).await? } else { Amounts::default() };
     let can_resume = is_paused && pause_or_resume.refusal.is_none();
     let button = run_summary::primary_button(context, page, &timeline, can_resume);
-    let overview = run_summary::overview(context, &details, &in_children, &button, now).await?;
-    let rewind = if is_open && !page.steps.is_empty() { rewind::offer(context, run).await? } else { Markup::default() };
+    let overview = run_summary::overview(context, &details, &in_children, button.as_ref(), now).await?;
+    let rewind = if is_open && !page.steps.is_empty() { rewind::offer(context, run).await? } else { Html::default() };
     let content = html! {
         p.crumbs {
             a href=(context.url("/runs")) { "Runs" } " / "
@@ -117,7 +117,7 @@ fn open_run_actions(
     is_paused: bool,
     plan: &FormPlan,
     form_error: Option<&FormError>,
-) -> Markup {
+) -> Html {
     let run = page.status.run;
     let url = |path: &str| context.url(format_args!("/runs/{run}/{path}"));
     let (path, name, description) = if is_paused {
@@ -153,7 +153,7 @@ fn general_actions(
     plan: &UndoPreview,
     cancel_plan: &FormPlan,
     form_error: Option<&FormError>,
-) -> Markup {
+) -> Html {
     let status = &page.status;
     let url = |path: &str| context.url(format_args!("/runs/{}/{path}", status.run));
     let submitted = |path: &str| {
@@ -201,7 +201,7 @@ fn general_actions(
     }
 }
 
-fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Markup {
+fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Html {
     let show_all = context.query.get("journal").is_some();
     let hidden = if show_all { 0 } else { page.moments.len().saturating_sub(SHOWN_ENTRIES) };
     let shown = page.moments.get(hidden..).unwrap_or_default();
@@ -227,7 +227,7 @@ fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Markup {
     }
 }
 
-fn journal_row(context: &RequestContext, entry: &HistoryEntry) -> Markup {
+fn journal_row(context: &RequestContext, entry: &HistoryEntry) -> Html {
     html! {
         li {
             time datetime=(entry.at) title=(entry.at) data-local="clock" { (entry.at.to_string().get(11..23).unwrap_or_default()) }

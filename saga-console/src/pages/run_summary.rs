@@ -5,7 +5,7 @@ use super::{amounts, reviews};
 use crate::context::RequestContext;
 use crate::error::PageResult;
 use crate::{components, display};
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::Timestamp;
 use saga_core::decide::State;
 use saga_core::journal::Reason;
@@ -14,7 +14,12 @@ use saga_operator::text::status_first;
 use saga_operator::timeline::Row;
 
 /// Renders the link to the action that the run waits for, if it waits for a person.
-pub(crate) fn primary_button(context: &RequestContext, page: &RunPage, timeline: &[Row], can_resume: bool) -> Markup {
+pub(crate) fn primary_button(
+    context: &RequestContext,
+    page: &RunPage,
+    timeline: &[Row],
+    can_resume: bool,
+) -> Option<Html> {
     let open = page.questions.iter().filter(|review| !review.offers.is_empty());
     let own = open.min_by_key(|review| !review.is_blocking()).map(|review| {
         let label = match review.reason {
@@ -28,16 +33,17 @@ pub(crate) fn primary_button(context: &RequestContext, page: &RunPage, timeline:
     let of_child = timeline.iter().rev().filter(|row| row.depth > 0 && row.is_open()).find_map(|row| row.review);
     let of_child = of_child.map(|(run, review)| (context.review_url(run, review), "Open the child's review"));
     let resume = if can_resume { Some(("#resume-form".to_owned(), "Resume")) } else { None };
-    html! { @if let Some((url, label)) = own.or(of_child).or(resume) { a.button.primary href=(url) { (label) } } }
+    let (url, label) = own.or(of_child).or(resume)?;
+    Some(html! { a.button.primary href=(url) { (label) } })
 }
 
 pub(crate) async fn overview(
     context: &RequestContext,
     details: &RunDetails,
     in_children: &Amounts,
-    button: &Markup,
+    button: Option<&Html>,
     now: Timestamp,
-) -> PageResult<Markup> {
+) -> PageResult<Html> {
     let RunDetails { page, amounts: totals, related, trace_id, .. } = details;
     let status = &page.status;
     let operator = &context.operator;
@@ -53,7 +59,7 @@ pub(crate) async fn overview(
     let error = operator.with_run_name(error).await?;
     Ok(html! {
         @if !stalls.is_empty() { (stall::notice(&stalls, button)) }
-        @else if !button.0.is_empty() { p.why { span { "A person is needed." } (button) } }
+        @else if let Some(button) = button { p.why { span { "A person is needed." } (button) } }
         @if let Some(broken) = &page.broken { p.notice.bad { "The journal is damaged or does not match the code. This page shows what can be read. " (display::message(broken)) } }
         dl.facts.across {
             div { dt { "Started" } dd { (display::time(status.created)) ", " (display::ago(status.created, now)) } }
@@ -87,7 +93,7 @@ pub(crate) async fn overview(
 }
 
 /// Renders the run's reviews. It omits a message that [`overview`] or an earlier row shows.
-pub(crate) fn review_table(context: &RequestContext, page: &RunPage, now: Timestamp) -> Markup {
+pub(crate) fn review_table(context: &RequestContext, page: &RunPage, now: Timestamp) -> Html {
     let mut shown = Vec::from_iter(page.status.quarantined.iter().chain(&page.status.error));
     let mut messages = Vec::new();
     for review in &page.questions {

@@ -5,7 +5,7 @@
 
 use crate::context::RequestContext;
 use crate::{display, layout};
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::journal::QUARANTINE_REVIEW;
 use saga_core::operator::ReviewView;
 
@@ -139,12 +139,12 @@ impl Runbook {
     }
 
     /// Renders the link to this runbook.
-    pub(crate) fn link(&self, context: &RequestContext) -> Markup {
+    pub(crate) fn link(&self, context: &RequestContext) -> Html {
         html! { a.runbook href={ (context.url("/runbooks")) "#" (self.id) } title=(self.title) { "Runbook" } }
     }
 }
 
-pub(crate) async fn show(context: RequestContext) -> Markup {
+pub(crate) async fn show(context: RequestContext) -> Html {
     let content = html! {
         div.title { h1 { "Runbooks" } p { "The first steps for each kind of trouble." } }
         @for runbook in ALL {

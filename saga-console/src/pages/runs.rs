@@ -9,7 +9,7 @@ use crate::fields::Fields;
 use crate::query::Query;
 use crate::{components, display, layout};
 use axum::response::IntoResponse;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::decide::State;
 use saga_core::operator::{BatchAction, OperatorAction, open_states};
 use saga_core::store::ListedState;
@@ -100,10 +100,10 @@ fn states(
     counts: &[(ListedState, u64)],
     retrying: &[(State, u64)],
     counts_ended: bool,
-) -> Markup {
+) -> Html {
     let count = |is_counted: &dyn Fn(ListedState) -> bool| display::run_count(counts, is_counted);
     let is_current = |state: Option<&str>| context.query.all("state").eq(state);
-    let chip = |state: Option<&str>, label: Markup, count: String, retrying: u64| {
+    let chip = |state: Option<&str>, label: Html, count: String, retrying: u64| {
         html! {
             a href=(state_url(context, state)) aria-current=[components::aria_current(is_current(state))] .none[count == "0"] {
                 (label) " " b { (count) }
@@ -135,18 +135,13 @@ fn states(
 }
 
 /// Renders a table with one row per run.
-pub(crate) async fn table(context: &RequestContext, runs: &[Status], now: Timestamp) -> PageResult<Markup> {
+pub(crate) async fn table(context: &RequestContext, runs: &[Status], now: Timestamp) -> PageResult<Html> {
     render_table(context, runs, false, now).await
 }
 
 /// Renders the table. The amounts column appears only if a run has amounts. With `selectable`, the runs that a batch
 /// can include get a checkbox.
-async fn render_table(
-    context: &RequestContext,
-    runs: &[Status],
-    selectable: bool,
-    now: Timestamp,
-) -> PageResult<Markup> {
+async fn render_table(context: &RequestContext, runs: &[Status], selectable: bool, now: Timestamp) -> PageResult<Html> {
     let operator = &context.operator;
     let run_amounts = operator.amounts_of(runs).await?;
     let mut child_errors = operator.child_errors(runs).await?;
@@ -175,7 +170,7 @@ fn cells(
     child_error: Option<String>,
     restart: Option<&RunId>,
     now: Timestamp,
-) -> Markup {
+) -> Html {
     let stall = match &child_error {
         Some(error) => Some(Stall::of_child(error)),
         None => Stall::of(run),

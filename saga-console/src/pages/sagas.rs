@@ -7,14 +7,14 @@ use crate::error::{PageError, PageResult};
 use crate::extractors::SagaPath;
 use crate::fields::{Fields, encode_segment};
 use crate::{display, layout};
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::definition::StoredDefinition;
 use saga_core::operator::{NewStart, OperatorAction};
 use saga_core::store::PausedRow;
 use saga_operator::diagram::Diagram;
 use saga_operator::text::{parse_version, step_contract};
 
-pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
+pub(crate) async fn list(context: RequestContext) -> PageResult<Html> {
     let definitions = context.operator.definitions().await?;
     let (overview, _) = context.operator.bounded_overview().await?;
     let content = html! {
@@ -47,7 +47,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
     Ok(layout::page(&context, "Sagas", &content))
 }
 
-fn status_badge(paused: Option<&PausedRow>, workers: usize, open: u64) -> Markup {
+fn status_badge(paused: Option<&PausedRow>, workers: usize, open: u64) -> Html {
     html! {
         @match paused {
             Some(paused) => span.state.waiting title=(paused.why) { "paused by " (paused.by) },
@@ -117,7 +117,7 @@ fn pause_form(
     is_paused: bool,
     FormPlan { refusal, token }: FormPlan,
     form_error: Option<&FormError>,
-) -> Markup {
+) -> Html {
     let name = if is_paused { "Resume the saga" } else { "Pause the saga" };
     if let Some(reason) = refusal {
         return components::disabled_action(name, &reason);
@@ -140,7 +140,7 @@ fn pause_form(
     }
 }
 
-fn step_table(stored: &StoredDefinition) -> Markup {
+fn step_table(stored: &StoredDefinition) -> Html {
     html! {
         table.lines {
             thead { tr { th { "Step" } th { "Declares" } th { "Owner" } th { "Secret values" } } }

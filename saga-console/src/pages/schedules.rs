@@ -7,7 +7,7 @@ use crate::display;
 use crate::error::{PageError, PageResult};
 use crate::fields::{Fields, encode_segment};
 use crate::layout;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::operator::{ActionOutcome, OperatorAction};
 use saga_core::schedule::ScheduleAction;
 use saga_core::{ClientError, ScheduleStatus, Timestamp};
@@ -23,7 +23,7 @@ fn raw_param<'a>(context: &'a RequestContext, field: &str) -> &'a str {
     context.query.filled().find(|(name, _)| *name == field).map_or("", |(_, text)| text)
 }
 
-pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
+pub(crate) async fn list(context: RequestContext) -> PageResult<Html> {
     let mut schedules = context.operator.schedules(raw_param(&context, "after"), PAGE_SIZE + 1).await?;
     let has_more = schedules.len() > PAGE_SIZE as usize;
     schedules.truncate(PAGE_SIZE as usize);
@@ -60,11 +60,11 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
     Ok(layout::page(&context, "Schedules", &content))
 }
 
-fn times(schedule: &ScheduleStatus) -> Markup {
+fn times(schedule: &ScheduleStatus) -> Html {
     html! { @if let Some(cron) = &schedule.cron { (cron.in_words()) br; small { code { (cron) } } } }
 }
 
-fn state(context: &RequestContext, view: &ScheduleView) -> Markup {
+fn state(context: &RequestContext, view: &ScheduleView) -> Html {
     let Some(held_up) = &view.held_up else { return html! { (view) } };
     html! {
         @if held_up.needs_attention { span.state.review { "blocked" } " " }
@@ -72,13 +72,13 @@ fn state(context: &RequestContext, view: &ScheduleView) -> Markup {
     }
 }
 
-fn cause(context: &RequestContext, held_up: &HoldUp) -> Markup {
+fn cause(context: &RequestContext, held_up: &HoldUp) -> Html {
     let Some(run) = held_up.run else { return html! { (held_up) } };
     html! { "held up by " a href=(context.run_url(run)) { "run " (run) } ", which " (display::message(&held_up.reason)) }
 }
 
 /// Renders the state of the run that the user has just requested with "Run now", if any.
-async fn requested_run(context: &RequestContext, schedule: &ScheduleStatus) -> PageResult<Markup> {
+async fn requested_run(context: &RequestContext, schedule: &ScheduleStatus) -> PageResult<Html> {
     let Some(at) = context.query.get("requested").and_then(|at| at.parse().ok()) else { return Ok(html! {}) };
     Ok(match context.operator.requested_run(schedule, Timestamp(at)).await? {
         RequestedRun::Started(run) => {
@@ -94,7 +94,7 @@ async fn requested_run(context: &RequestContext, schedule: &ScheduleStatus) -> P
     })
 }
 
-fn next(schedule: &ScheduleStatus) -> Markup {
+fn next(schedule: &ScheduleStatus) -> Html {
     html! { div { @for time in &schedule.next { div { (time.to_string().replacen('T', "\u{a0}", 1)) } } } }
 }
 
@@ -120,7 +120,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
     let view = context.operator.schedule_view(schedule.clone()).await?;
     let requested = requested_run(context, schedule).await?;
     let submitted = form_error.as_ref().map(|error| error.submitted.clone()).unwrap_or_default();
-    let form = |name: &str, sample: ScheduleAction, title: &str, hint: &str, fields: Markup| {
+    let form = |name: &str, sample: ScheduleAction, title: &str, hint: &str, fields: Html| {
         let is_open = submitted.get("action") == Some(name);
         let submitted_reason = if is_open { submitted.get("why") } else { None };
         html! {
@@ -164,7 +164,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
     Ok(components::form_page(context, &schedule.name, &content, form_error))
 }
 
-fn facts(context: &RequestContext, schedule: &ScheduleStatus) -> Markup {
+fn facts(context: &RequestContext, schedule: &ScheduleStatus) -> Html {
     let runs = context.url(format!("/runs?state=all&text={}", encode_segment(&format!("{}@", schedule.name))));
     html! {
         dl.facts {

@@ -6,9 +6,9 @@ use crate::error::PageResult;
 use crate::fields::Fields;
 use crate::query::Query;
 use crate::{display, layout};
-use maud::{Markup, html};
+use maud::{Html, html};
 
-pub(crate) async fn show(context: RequestContext) -> PageResult<Markup> {
+pub(crate) async fn show(context: RequestContext) -> PageResult<Html> {
     let mut query = Query::new(&context.query);
     let text = query.text("text");
     let text = query.finish(text)?.unwrap_or_default();

@@ -8,7 +8,7 @@ use crate::error::PageResult;
 use crate::extractors::RunPath;
 use crate::fields::Fields;
 use crate::value_form;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::RunId;
 use saga_core::journal::Reason;
 use saga_core::operator::{Form, OperatorAction, Refusal};
@@ -43,7 +43,7 @@ async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError
         p.crumbs { a href=(context.url("/runs")) { "Runs" } " / " a href=(context.run_url(run)) { (status.saga) " " (name) } }
         div.title { h1 { (TITLE) } p { "A signal that arrives early is kept until the run waits for it." } }
         (components::form_error(form_error.as_ref()))
-        @if let Some(stall) = stall { (stall::notice(&[stall], &Markup::default())) }
+        @if let Some(stall) = stall { (stall::notice(&[stall], None)) }
         @for review in open_requests {
             p.notice { "A review asks " b { (review.owner) } " for an answer: " a href=(context.review_url(review.run, review.review)) { (reviews::title(review)) } }
         }
@@ -56,7 +56,7 @@ async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError
     Ok(components::form_page(context, TITLE, &content, form_error))
 }
 
-fn signal_form(form: &Form, is_only_signal: bool, form_error: Option<&FormError>) -> Markup {
+fn signal_form(form: &Form, is_only_signal: bool, form_error: Option<&FormError>) -> Html {
     let submitted = form_error
         .map(|form_error| &form_error.submitted)
         .filter(|submitted| submitted.get("signal") == Some(&form.title));

@@ -5,7 +5,7 @@
 
 use crate::display;
 use crate::error::PageResult;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::Status;
 use saga_core::decide::State;
 use saga_core::journal::Reason;
@@ -67,7 +67,7 @@ impl Stall {
     }
 
     /// Renders the badge and the activity, and the error on a line of its own.
-    pub(super) fn render(&self) -> Markup {
+    pub(super) fn render(&self) -> Html {
         html! {
             span.activity {
                 @if let Some(reason) = self.review { span.state.review { (display::reason(reason)) } " " }
@@ -79,11 +79,11 @@ impl Stall {
 }
 
 /// Renders the box at the top of a page, with the button that leads to the next action.
-pub(super) fn notice(stalls: &[Stall], button: &Markup) -> Markup {
+pub(super) fn notice(stalls: &[Stall], button: Option<&Html>) -> Html {
     html! {
         p.why {
             span.stall { b { "Why it is not moving" } @for stall in stalls { " " (stall.render()) } }
-            (button)
+            @if let Some(button) = button { (button) }
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::extractors::SagaPath;
 use crate::fields::Fields;
 use crate::value_form;
 use axum::http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::operator::{ActionOutcome, NewStart, OperatorAction};
 use saga_operator::StartWarning;
 
@@ -55,7 +55,7 @@ async fn page(
     Ok(components::form_page(context, &title, &content, form_error))
 }
 
-fn tenant_field(context: &RequestContext, chosen: Option<&str>) -> Markup {
+fn tenant_field(context: &RequestContext, chosen: Option<&str>) -> Html {
     html! {
         @match context.operator.access().tenants() {
             Some(tenants) => label.wide {
@@ -85,7 +85,7 @@ fn is_confirmed(warning: &StartWarning, submitted: &Fields) -> bool {
     submitted.all("confirmed").any(|confirmed| confirmed == token(warning))
 }
 
-fn confirmation(context: &RequestContext, warning: &StartWarning, submitted: Option<&Fields>) -> Markup {
+fn confirmation(context: &RequestContext, warning: &StartWarning, submitted: Option<&Fields>) -> Html {
     html! {
         div.notice.warn.start-warning {
             p {

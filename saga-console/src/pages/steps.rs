@@ -2,7 +2,7 @@
 
 use crate::context::RequestContext;
 use crate::{components, display};
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::definition::Promise;
 use saga_core::operator::{AttemptView, RunDetails, StepFacts, StepPage};
 use saga_core::{CallNumber, FailureReport, KeyForm, RunId, Timestamp};
@@ -10,7 +10,7 @@ use saga_operator::call_name;
 use saga_operator::text::{duration, status_first, step_contract};
 
 /// `name` is the name of the run.
-pub(crate) fn table(context: &RequestContext, details: &RunDetails, name: &str, now: Timestamp) -> Markup {
+pub(crate) fn table(context: &RequestContext, details: &RunDetails, name: &str, now: Timestamp) -> Html {
     let page = &details.page;
     html! {
         @if page.steps.is_empty() { p.empty { "The run has not called any step yet." } }
@@ -37,23 +37,17 @@ fn colour(state: &str) -> &'static str {
 }
 
 /// Renders a step's contract, including the amount above which decisions need two people.
-pub(crate) fn contract_text(declared: &Promise, facts: Option<&StepFacts>) -> Markup {
+pub(crate) fn contract_text(declared: &Promise, facts: Option<&StepFacts>) -> Html {
     html! { (step_contract(declared)) @if let Some(above) = facts.and_then(|facts| facts.two_people_above.as_ref()) { " above " (above) } }
 }
 
 /// Renders the link to an effect in the remote service. The operator API returns only `http` and `https` URLs.
-pub(crate) fn remote_link(link: &str) -> Markup {
+pub(crate) fn remote_link(link: &str) -> Html {
     html! { a href=(link) target="_blank" rel="noopener noreferrer" title=(link) { "Open in the remote service \u{2197}" } }
 }
 
 /// Renders an input of a step. Evidence is a link to the step that it refers to.
-pub(crate) fn input(
-    context: &RequestContext,
-    details: &RunDetails,
-    call: CallNumber,
-    name: &str,
-    text: &str,
-) -> Markup {
+pub(crate) fn input(context: &RequestContext, details: &RunDetails, call: CallNumber, name: &str, text: &str) -> Html {
     match details.evidence(call, name) {
         Some(evidence) => {
             html! { a href={ (context.run_url(details.page.status.run)) "#call-" (evidence.call) } { (evidence) } }
@@ -62,7 +56,7 @@ pub(crate) fn input(
     }
 }
 
-fn row(context: &RequestContext, details: &RunDetails, run_name: &str, step: &StepPage, now: Timestamp) -> Markup {
+fn row(context: &RequestContext, details: &RunDetails, run_name: &str, step: &StepPage, now: Timestamp) -> Html {
     let run = details.page.status.run;
     let view = &step.view;
     let facts = details.step_facts.get(&view.call);
@@ -101,7 +95,7 @@ fn row(context: &RequestContext, details: &RunDetails, run_name: &str, step: &St
 }
 
 /// Renders the short and UUID forms of a step's key. The remote service knows only the form that the step sent.
-pub(crate) fn other_key_forms(run: RunId, step: &StepPage) -> Markup {
+pub(crate) fn other_key_forms(run: RunId, step: &StepPage) -> Html {
     let [short, uuid] = [KeyForm::Short, KeyForm::Uuid].map(|form| step.key_in(run, form));
     html! {
         @if short != step.key {
@@ -114,7 +108,7 @@ pub(crate) fn other_key_forms(run: RunId, step: &StepPage) -> Markup {
     }
 }
 
-fn attempt_details(attempt: &AttemptView, previous: Option<&FailureReport>, now: Timestamp) -> Markup {
+fn attempt_details(attempt: &AttemptView, previous: Option<&FailureReport>, now: Timestamp) -> Html {
     html! {
         div {
             small { (display::time(attempt.began)) } br;
@@ -131,7 +125,7 @@ fn attempt_details(attempt: &AttemptView, previous: Option<&FailureReport>, now:
     }
 }
 
-pub(crate) fn failure(report: &FailureReport) -> Markup {
+pub(crate) fn failure(report: &FailureReport) -> Html {
     html! {
         span.value { (display::message(status_first(&report.message))) }
         @if let Some(code) = &report.code { small { " code " code { (code) } } }
@@ -139,7 +133,7 @@ pub(crate) fn failure(report: &FailureReport) -> Markup {
     }
 }
 
-fn reference(report: &FailureReport) -> Markup {
+fn reference(report: &FailureReport) -> Html {
     html! { @if let Some(reference) = &report.reference { small { " reference " code { (reference) } } } }
 }
 

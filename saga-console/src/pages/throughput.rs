@@ -6,7 +6,7 @@
 use super::chart::{self, Column};
 use crate::context::RequestContext;
 use crate::error::PageResult;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::decide::State;
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Page, RunFilter, RunQuery, RunRow};
@@ -178,7 +178,7 @@ impl Throughput {
         (self.runs.len().to_string(), caption)
     }
 
-    pub(crate) fn charts(&self) -> Markup {
+    pub(crate) fn charts(&self) -> Html {
         let covered = self.covered_in_words();
         let Some(oldest) = self.runs.last() else {
             let what = if self.children == 0 { "No run has" } else { "Only child runs have" };

@@ -3,7 +3,7 @@
 use super::time_axis::{Axis, offset};
 use crate::context::RequestContext;
 use crate::display;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::Timestamp;
 use saga_operator::timeline::{Activity, Period, Row};
 use std::collections::BTreeSet;
@@ -21,7 +21,7 @@ const MAX_COLLAPSED: usize = 500;
 /// The maximum number of periods in one row. Earlier ones are omitted.
 const MAX_PERIODS: usize = 100;
 
-pub(crate) fn draw(context: &RequestContext, rows: &[Row], now: Timestamp) -> Markup {
+pub(crate) fn draw(context: &RequestContext, rows: &[Row], now: Timestamp) -> Html {
     let periods = || rows.iter().flat_map(|row| &row.periods);
     if periods().next().is_none() {
         return html! { p.empty { "Nothing has happened yet." } };
@@ -93,7 +93,7 @@ fn groups(rows: &[Row]) -> Vec<(bool, &[Row])> {
     groups
 }
 
-fn draw_row(context: &RequestContext, row: &Row, axis: &Axis, grid: &Markup, now: Timestamp) -> Markup {
+fn draw_row(context: &RequestContext, row: &Row, axis: &Axis, grid: &Html, now: Timestamp) -> Html {
     let length = |period: &Period| end(period, now).since(period.from);
     let describe = |period: &Period| match (length(period), period.text.as_str()) {
         (length, text) if length.is_zero() => text.to_owned(),

@@ -2,7 +2,7 @@
 
 use crate::context::RequestContext;
 use crate::display;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::decide::{Plan, Planned};
 use saga_core::operator::{Consequences, PlannedEffect};
 use saga_core::{ClientError, RunId};
@@ -29,12 +29,12 @@ impl UndoPreview {
     }
 
     /// Renders the plan for unwinding the whole run.
-    pub(crate) fn in_order(&self) -> Markup {
+    pub(crate) fn in_order(&self) -> Html {
         self.undos(&self.plan)
     }
 
     /// Renders the effects that a decision undoes or leaves.
-    pub(crate) fn consequences(&self, consequences: &Consequences) -> Markup {
+    pub(crate) fn consequences(&self, consequences: &Consequences) -> Html {
         html! {
             @match consequences {
                 Consequences::Undoes(plan) => (self.undos(plan)),
@@ -48,7 +48,7 @@ impl UndoPreview {
         }
     }
 
-    fn undos(&self, plan: &[Planned]) -> Markup {
+    fn undos(&self, plan: &[Planned]) -> Html {
         html! {
             @if let Some(error) = &self.unknown { p.notice.warn { "The effects to undo are unknown: " (display::message(error)) } }
             @else if plan.is_empty() { p.hint { "There is nothing to undo." } }
@@ -56,7 +56,7 @@ impl UndoPreview {
         }
     }
 
-    fn remaining(&self, plan: &[Planned]) -> Markup {
+    fn remaining(&self, plan: &[Planned]) -> Html {
         html! {
             @if let Some(error) = &self.unknown { p.notice.warn { "Effects may remain, but they are unknown: " (display::message(error)) } }
             @else if plan.is_empty() { p.hint { (text::NO_EFFECTS_REMAIN) } }
@@ -68,7 +68,7 @@ impl UndoPreview {
     }
 
     /// Renders a part of the plan. `undo` describes what happens to an effect.
-    pub(crate) fn list(&self, plan: &[Planned], undo: fn(Plan) -> String) -> Markup {
+    pub(crate) fn list(&self, plan: &[Planned], undo: fn(Plan) -> String) -> Html {
         html! {
             ol.plan { @for line in text::plan_lines(plan, &self.effects, undo) { li {
                 b { (line.step) } (line.text)

@@ -4,7 +4,7 @@ use crate::fields::Fields;
 use crate::layout;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The reason why a user is not let in. The user may read the message.
 #[derive(Debug)]
@@ -37,7 +37,7 @@ pub(super) struct Methods {
 }
 
 /// Renders the login page. `to` is the page to return to.
-pub(super) fn login(base_path: &str, methods: &Methods, to: Option<&str>, error: Option<&str>) -> Markup {
+pub(super) fn login(base_path: &str, methods: &Methods, to: Option<&str>, error: Option<&str>) -> Html {
     let content = html! {
         @if let Some(error) = error { p.notice.bad role="alert" { (error) } }
         @if let Some(url) = &methods.oidc_url {
@@ -74,7 +74,7 @@ pub(super) fn no_access(base_path: &str, reason: &str, logout_url: Option<&str>)
 }
 
 /// Renders the page after a logout that leaves the session at the identity provider open.
-pub(super) fn logged_out(base_path: &str, logout_url: &str) -> Markup {
+pub(super) fn logged_out(base_path: &str, logout_url: &str) -> Html {
     let content = html! {
         p.notice { "You are logged out of the console, but your identity provider may still let this browser in." }
         p.buttons {
@@ -86,7 +86,7 @@ pub(super) fn logged_out(base_path: &str, logout_url: &str) -> Markup {
 }
 
 /// Renders the page after a logout that only the proxy can perform.
-pub(super) fn still_logged_in(base_path: &str) -> Markup {
+pub(super) fn still_logged_in(base_path: &str) -> Html {
     let content = html! {
         p.notice.warn { "Your organization\u{2019}s login proxy has logged you in, so you have to log out there." }
         p { a.button href={ (base_path) "/" } { "Back to the console" } }

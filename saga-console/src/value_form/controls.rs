@@ -2,12 +2,12 @@
 
 use super::{entered, name};
 use crate::fields::Fields;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::operator::{Field, FieldError, FieldKind, Form};
 use saga_operator::form::{Control, Setting};
 use std::cell::Cell;
 
-pub(super) fn render(form: &Form, submitted: &Fields, errors: &[FieldError]) -> Markup {
+pub(super) fn render(form: &Form, submitted: &Fields, errors: &[FieldError]) -> Html {
     let renderer = Renderer { submitted, errors, has_rows: Cell::new(false), wants_focus: Cell::new(false) };
     let controls = html! {
         @match &form.field.kind {
@@ -60,11 +60,11 @@ impl Renderer<'_> {
         self.errors.iter().find(|error| error.path == field.path)
     }
 
-    fn field(&self, field: &Field, need: Need) -> Markup {
+    fn field(&self, field: &Field, need: Need) -> Html {
         self.labelled(field, &field.label(), &field.help, need)
     }
 
-    fn labelled(&self, field: &Field, label: &str, help: &str, need: Need) -> Markup {
+    fn labelled(&self, field: &Field, label: &str, help: &str, need: Need) -> Html {
         let need = need.of(field);
         let caption = html! { (label) @if field.is_certainly_optional() { " " small { "optional" } } };
         let help = html! { @if !help.is_empty() { small.help { (help) } } };
@@ -87,7 +87,7 @@ impl Renderer<'_> {
     }
 
     /// Renders the content of a field that has several controls.
-    fn members(&self, field: &Field, label: &str, need: Need) -> Markup {
+    fn members(&self, field: &Field, label: &str, need: Need) -> Html {
         let name = name(&field.path);
         let text = self.text(&field.path);
         let option = |value: &str, label: &str, help: &str| {
@@ -119,7 +119,7 @@ impl Renderer<'_> {
         }
     }
 
-    fn rows(&self, field: &Field, label: &str) -> Markup {
+    fn rows(&self, field: &Field, label: &str) -> Html {
         self.has_rows.set(true);
         let rows = self.parts(field);
         let was_added = self.submitted.untrimmed("add") == Some(&field.path);
@@ -145,7 +145,7 @@ impl Renderer<'_> {
     }
 
     /// Renders the control of a field that has only one.
-    fn input(&self, field: &Field, need: Need) -> Markup {
+    fn input(&self, field: &Field, need: Need) -> Html {
         let name = name(&field.path);
         let text = self.text(&field.path);
         let focus = self.wants_focus.take();
@@ -182,12 +182,12 @@ impl Renderer<'_> {
         }
     }
 
-    fn problem(&self, field: &Field) -> Markup {
+    fn problem(&self, field: &Field) -> Html {
         html! { @if let Some(error) = self.error(field) { strong.wrong { "This " (error.problem) "." } } }
     }
 
     /// Renders the controls for a field's settings.
-    fn extras(&self, field: &Field) -> Markup {
+    fn extras(&self, field: &Field) -> Html {
         let zone = field.setting(Setting::Zone);
         let empty = field.setting(Setting::Empty);
         let caption = match field.kind {

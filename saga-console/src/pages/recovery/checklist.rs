@@ -7,7 +7,7 @@ use crate::display;
 use crate::error::PageResult;
 use crate::fields::Fields;
 use crate::pages::runbooks;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::operator::{OperatorAction, RecoveryView};
 use saga_operator::text::{TRUST_CLAIMS, backfill_steps, counted, recovery_steps};
 use std::collections::{BTreeMap, BTreeSet};
@@ -62,7 +62,7 @@ fn checklist(
     recovery: &RecoveryView,
     store: &StoreFacts,
     submitted: Option<&Fields>,
-) -> Markup {
+) -> Html {
     let is_finished = recovery.finished.is_some();
     let reviews: u64 = recovery.reviews.values().sum();
     let finish = OperatorAction::FinishRecovery { force: false, compared: 0 };
@@ -92,7 +92,7 @@ fn checklist(
     }
 }
 
-fn item(title: &str, is_done: bool, details: &Markup) -> Markup {
+fn item(title: &str, is_done: bool, details: &Html) -> Html {
     html! {
         li.done[is_done] {
             h3 { (title) @if is_done { " " span.state.completed { "done" } } }
@@ -106,7 +106,7 @@ fn trust_form(
     recovery: &RecoveryView,
     store: &StoreFacts,
     submitted: Option<&Fields>,
-) -> Markup {
+) -> Html {
     const NAME: &str = "Trust a saga";
     if let Some(reason) = context.forbidden(&OperatorAction::TrustClaims { saga: String::new() }) {
         return components::disabled_action(NAME, &reason);
@@ -131,7 +131,7 @@ fn trust_form(
     }
 }
 
-fn requests_to_repeat(recovery: &RecoveryView, store: &StoreFacts) -> Markup {
+fn requests_to_repeat(recovery: &RecoveryView, store: &StoreFacts) -> Html {
     html! {
         @if store.derives_run_ids {
             p {

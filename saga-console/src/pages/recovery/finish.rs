@@ -9,7 +9,7 @@ use crate::display;
 use crate::error::PageResult;
 use crate::fields::Fields;
 use crate::pages::runbooks;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::operator::{OperatorAction, RecoveryView, UnguardedRun};
 use saga_operator::text::{AFTER_THE_FINISH, counted};
 
@@ -61,7 +61,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
     Ok(components::form_page(context, TITLE, &content, form_error))
 }
 
-fn unguarded_table(context: &RequestContext, runs: &[UnguardedRun]) -> Markup {
+fn unguarded_table(context: &RequestContext, runs: &[UnguardedRun]) -> Html {
     html! {
         h2 { "Unguarded runs" }
         p {
@@ -85,7 +85,7 @@ fn finish_form(
     recovery: &RecoveryView,
     unguarded: usize,
     submitted: Option<&Fields>,
-) -> Markup {
+) -> Html {
     let was_ticked = |name: &str| submitted.is_some_and(|form| form.has(name));
     html! {
         form.sheet method="post" action=(context.url("/recovery/finish")) {

@@ -8,12 +8,12 @@ use crate::context::RequestContext;
 use crate::display;
 use crate::error::PageResult;
 use crate::fields::Fields;
-use maud::{Markup, html};
+use maud::{Html, html};
 use saga_core::operator::{OperatorAction, RecoveryView};
 use saga_operator::text::{concern, counted, run_count};
 
 /// Renders the overview's notices about recoveries, and about changes of the store's server.
-pub(crate) async fn notices(context: &RequestContext) -> PageResult<Markup> {
+pub(crate) async fn notices(context: &RequestContext) -> PageResult<Html> {
     let recoveries = context.operator.recoveries().await?;
     let changes = context.operator.server_changes().await?;
     Ok(html! {
@@ -27,7 +27,7 @@ pub(crate) async fn notices(context: &RequestContext) -> PageResult<Markup> {
     })
 }
 
-fn summary(context: &RequestContext, recovery: &RecoveryView) -> Markup {
+fn summary(context: &RequestContext, recovery: &RecoveryView) -> Html {
     let runs_url = |filter: &Fields| context.url(format_args!("/runs{}", filter.query_string()));
     let open = Fields::default().with("until", Some(&recovery.created_before().to_string()));
     html! {
@@ -55,7 +55,7 @@ fn summary(context: &RequestContext, recovery: &RecoveryView) -> Markup {
 }
 
 /// Renders the hidden fields of a form about this recovery.
-fn form_fields(recovery: &RecoveryView) -> Markup {
+fn form_fields(recovery: &RecoveryView) -> Html {
     html! { (components::form_key()) input type="hidden" name="until" value=(recovery.until); }
 }
 
