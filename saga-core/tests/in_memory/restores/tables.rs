@@ -5,8 +5,8 @@ use crate::Go;
 use saga_core::decide::State;
 use saga_core::operator::OperatorAction;
 use saga_core::{
-    CheckResult, Defaults, EngineBuilder, PlainFailure, Saga, StepCx, UndoCx, child, continue_as_new, saga, signal,
-    step,
+    CheckResult, Defaults, EngineBuilder, PlainFailure, Saga, SagaType, SentTo, Start, StepCx, UndoCx, child,
+    continue_as_new, saga, signal, step,
 };
 
 fn insert(cx: &StepCx<Site>) -> Outcome {
@@ -35,6 +35,11 @@ pub async fn hold_car(cx: &StepCx<Site>) -> Outcome {
 
 #[step(irreversible, not_idempotent, verifiable(check = find_row, settle = "1s"))]
 pub async fn record_payout(cx: &StepCx<Site>) -> Outcome {
+    insert(cx)
+}
+
+#[step(no_undo, not_idempotent, verifiable(check = find_row, settle = "1s"))]
+pub async fn note_payout(cx: &StepCx<Site>) -> Outcome {
     insert(cx)
 }
 
@@ -79,8 +84,20 @@ pub async fn recorded_payout(cx: &mut Saga) -> Outcome {
     Ok(())
 }
 
+#[saga(version = 1, owner = "finance")]
+pub async fn noted_payout(cx: &mut Saga) -> Outcome {
+    signal::<Go>(cx).forever().await;
+    note_payout(cx).await?;
+    wire_payout(cx).await?;
+    Ok(())
+}
+
 fn builder(site: &Site) -> EngineBuilder<Site> {
-    site.builder().defaults(Defaults::V1).saga_with_children::<monthly_rental>().saga::<recorded_payout>()
+    site.builder()
+        .defaults(Defaults::V1)
+        .saga_with_children::<monthly_rental>()
+        .saga::<recorded_payout>()
+        .saga::<noted_payout>()
 }
 
 #[tokio::test(start_paused = true)]
@@ -113,10 +130,13 @@ async fn a_rental_in_the_child_of_a_later_turn_tells_a_person_of_its_deposit() {
     assert!(site.reviews().await[0].last.message.contains("`take_deposit`"));
 }
 
-#[tokio::test(start_paused = true)]
-async fn a_payout_whose_row_is_gone_after_a_restore_is_not_wired_again() {
+/// Loses a whole payout, and repeats its signal. The check of the first step then finds no row.
+async fn assert_wired_once_after_a_restore<S: SagaType>(payout: Start<S>)
+where
+    Go: SentTo<S>,
+{
     let site = Site::new();
-    let run = site.client().start(recorded_payout()).await.unwrap();
+    let run = site.client().start(payout).await.unwrap();
     work(builder(&site)).await;
     site.lose(async {
         run.send(Go).await.unwrap();
@@ -129,4 +149,14 @@ async fn a_payout_whose_row_is_gone_after_a_restore_is_not_wired_again() {
     work(builder(&site)).await;
     assert_eq!(run.status().await.unwrap().state, State::Completed);
     assert_eq!(site.books().wires.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_payout_is_not_wired_again_if_a_restore_removes_the_row_of_an_irreversible_step() {
+    assert_wired_once_after_a_restore(recorded_payout()).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_payout_is_not_wired_again_if_a_restore_removes_the_row_of_a_step_without_an_undo() {
+    assert_wired_once_after_a_restore(noted_payout()).await;
 }
