@@ -4,12 +4,15 @@ use super::restores::{book, find, mail, void};
 use saga_core::simulate::{End, Explore, World, explore};
 use saga_core::time::minutes;
 use saga_core::{
-    Defaults, Environment, PlainFailure, RunsOn, Saga, StepCx, UndoCx, child, continue_as_new, saga, sleep, step,
+    CheckResult, Defaults, Environment, PlainFailure, RunsOn, Saga, StepCx, UndoCx, child, continue_as_new, saga,
+    sleep, step,
 };
 use saga_engine::authoring::barrier::{
     BarrierFuture, BarrierRequest, BarrierRow, BarrierState, OwnConnection, Rollback,
 };
 use std::error::Error;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 
 type Outcome = Result<(), PlainFailure>;
 
@@ -148,4 +151,76 @@ fn a_check_without_detects_undo_does_not_save_a_review_in_the_child_of_a_later_t
     let has_asked = |end: &End| end.children.iter().any(|child| !child.run.reviews.is_empty());
     let rentals = restored(|| monthly_plain_rental(0)).child::<plain_rental>();
     rentals.check("a person was asked", has_asked).replay("restored").unwrap();
+}
+
+/// Like [`hold_taken_car`], but succeeds.
+#[step(compensable(undo = void), idempotent(key), verifiable(check = find))]
+pub async fn hold_free_car(cx: &StepCx<World>, _item: &str) -> Outcome {
+    cx.env().apply(cx.key());
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn free_rental(cx: &mut Saga) -> Outcome {
+    hold_free_car(cx, "car").await?;
+    book(cx, "deposit").await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn monthly_free_rental(cx: &mut Saga, month: u32) -> Outcome {
+    if month == 0 {
+        return continue_as_new(cx, monthly_free_rental(1)).await;
+    }
+    child(cx, free_rental()).await?;
+    Ok(())
+}
+
+#[test]
+fn a_check_without_detects_undo_leaves_nothing_behind_in_the_child_of_a_later_turn() {
+    restored(|| monthly_free_rental(0)).child::<free_rental>().faults(0).only_walks().walks(100, 1).prove();
+}
+
+/// Could write to a restored table, as far as the engine can tell.
+#[step(no_undo, not_idempotent, verifiable(check = find, settle = "1s"))]
+pub async fn record_payout(cx: &StepCx<World>, _item: &str) -> Outcome {
+    cx.env().add(cx.key());
+    Ok(())
+}
+
+#[derive(Default)]
+struct WireWasLookedUp(AtomicBool);
+
+#[step(no_undo, not_idempotent, verifiable(check = find_wire, settle = "1s"))]
+pub async fn wire_payout(cx: &StepCx<World>, _item: &str) -> Outcome {
+    cx.env().add(cx.key());
+    Ok(())
+}
+
+pub async fn find_wire(cx: &StepCx<World>, item: &str) -> Result<CheckResult<()>, PlainFailure> {
+    cx.env().state::<WireWasLookedUp>().0.store(true, Relaxed);
+    find(cx, item).await
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn monthly_payout(cx: &mut Saga, month: u32) -> Outcome {
+    if month == 0 {
+        return continue_as_new(cx, monthly_payout(1)).await;
+    }
+    record_payout(cx, "row").await?;
+    wire_payout(cx, "payout").await?;
+    Ok(())
+}
+
+/// The simulator does not reset an ordinary step's table, so these schedules refuse the row in the lost execution. After
+/// the restore its check finds nothing, just as if the restore had removed the row.
+#[test]
+fn a_missing_row_does_not_end_a_recovery_in_the_first_or_a_later_turn() {
+    let only_turn = (1, "restored 1=refused 4=finish-recovery");
+    let second_turn = (0, "restored 3=refused 6=finish-recovery");
+    for (month, schedule) in [only_turn, second_turn] {
+        let was_looked_up = |end: &End| end.world.state::<WireWasLookedUp>().0.load(Relaxed);
+        let payouts = restored(move || monthly_payout(month));
+        payouts.check("the transfer was looked up", was_looked_up).replay(schedule).unwrap();
+    }
 }
