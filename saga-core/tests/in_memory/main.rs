@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod capabilities;
+mod checks;
 mod custom_store;
 mod log_targets;
 mod notices;
