@@ -158,12 +158,19 @@ pub(crate) const FAULTS: &[Fault] = &[
     },
 ];
 
+/// The note with which a test ends the freeze.
+const THAW: &str = "thaw";
+
 /// Blocks its thread on the first attempt, which stops the whole worker, including lease renewal.
 #[step(compensable(undo = unfreeze), idempotent(key), timeout = "20s")]
 pub async fn freeze(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     if cx.attempt() == 1 {
         cx.env().note("frozen");
-        std::thread::sleep(Duration::from_millis(2_500));
+        // If the test fails before it ends the freeze, the worker must still be able to stop.
+        let limit = Instant::now() + Duration::from_secs(40);
+        while !cx.env().notes().iter().any(|note| note == THAW) && Instant::now() < limit {
+            std::thread::sleep(Duration::from_millis(10));
+        }
     }
     cx.env().act("freeze", cx.key(), 1).await
 }
@@ -273,6 +280,7 @@ pub(crate) fn worker_frozen_past_its_lease_writes_nothing() {
         remote.release("close");
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         let written = crate::harness::entry_kinds(&client, run.id()).await;
+        remote.note(THAW);
         until_sent(&remote, "freeze", 2).await;
         tokio::time::sleep(Duration::from_millis(300)).await;
         assert_eq!(crate::harness::entry_kinds(&client, run.id()).await, written, "the frozen worker wrote nothing");
@@ -485,6 +493,7 @@ pub(crate) fn run_status_names_a_step_that_blocks_its_thread() {
             run.status().await.unwrap().why.filter(|why| why.contains("has blocked its thread"))
         });
         assert!(warning.await.starts_with("`freeze` has blocked its thread for 1 s"));
+        remote.note(THAW);
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
     });
 }
