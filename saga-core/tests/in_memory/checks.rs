@@ -17,6 +17,7 @@ pub struct Payment {
 pub struct Books {
     payments: Vec<Payment>,
     loses_next_request: bool,
+    loses_next_reply: bool,
 }
 
 #[derive(Clone, Default)]
@@ -35,6 +36,9 @@ pub async fn charge(cx: &StepCx<Provider>, order: &str) -> Outcome {
         return Err(PlainFailure::unknown("no reply"));
     }
     books.payments.push(Payment { order: order.to_owned(), reference: cx.key().to_owned(), is_refunded: false });
+    if std::mem::take(&mut books.loses_next_reply) {
+        return Err(PlainFailure::unknown("no reply"));
+    }
     Ok(())
 }
 
@@ -60,7 +64,7 @@ pub async fn checkout(cx: &mut Saga, order: String, is_in_stock: bool) -> Outcom
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_check_by_reference_does_not_find_the_refunded_payment_of_an_earlier_run() {
+async fn a_check_by_reference_finds_its_own_payment_but_not_the_refunded_one_of_an_earlier_run() {
     let provider = Provider::default();
     let store = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
     let builder = Engine::builder(store, provider.clone()).defaults(Defaults::V1).saga::<checkout>();
@@ -69,6 +73,7 @@ async fn a_check_by_reference_does_not_find_the_refunded_payment_of_an_earlier_r
     let sold_out = engine.start(checkout("order-7".into(), false)).await.unwrap();
     assert!(matches!(sold_out.outcome().await.unwrap(), RunOutcome::Refused(_)));
     provider.books().loses_next_request = true;
+    provider.books().loses_next_reply = true;
     let in_stock = engine.start(checkout("order-7".into(), true)).await.unwrap();
 
     assert!(matches!(in_stock.outcome().await.unwrap(), RunOutcome::Completed(())));
