@@ -23,7 +23,7 @@ use super::{Idempotency, StepContract};
 /// | the ID of a run with a key is | random | derived from the key, unless an operator has set the store's key policy |
 /// | after a purge, that key is | free | taken, with the same exception |
 /// | after a restore, an idempotent step with a check is | repeated | looked up first, which can save a review |
-/// | a check that finds nothing then rules out the later steps if its step is | not `transactional` | also `irreversible`, or declares `detects_undo` |
+/// | a check that finds nothing then rules out the later steps if its step | is not `transactional` | also declares `detects_undo` |
 /// | after a finished recovery, a run that has sent a step which its check had not found | stops looking up its steps | still looks them up |
 /// | a restored run asks a person to compare it with the services | up to three times about its path, and once about an undo | at most once |
 /// | after a change of the store's server, a `not_idempotent` step with a check is | sent | looked up first |

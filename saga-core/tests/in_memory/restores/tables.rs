@@ -130,6 +130,24 @@ async fn a_rental_in_the_child_of_a_later_turn_tells_a_person_of_its_deposit() {
     assert!(site.reviews().await[0].last.message.contains("`take_deposit`"));
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_pivot_that_is_refused_after_a_restore_has_removed_its_row_tells_a_person_of_the_transfer() {
+    let site = Site::new();
+    let run = site.client().start(recorded_payout()).await.unwrap();
+    work(builder(&site)).await;
+    let pay = async || {
+        run.send(Go).await.unwrap();
+        work(builder(&site)).await;
+    };
+    site.lose(pay()).await;
+    assert_eq!(site.books().wires.len(), 1);
+
+    site.books().is_down = true;
+    pay().await;
+    assert_eq!(site.review_codes().await, ["restored_path"]);
+    assert!(site.reviews().await[0].last.message.contains("`wire_payout`"));
+}
+
 /// Loses a whole payout, and repeats its signal. The check of the first step then finds no row.
 async fn assert_wired_once_after_a_restore<S: SagaType>(payout: Start<S>)
 where

@@ -2,7 +2,7 @@
 //!
 //! A check may read a table that was restored together with the store. For example, a rental holds a car in the
 //! application's own database, and then takes a deposit. After the restore the check finds no hold, although the deposit
-//! still exists. The engine cannot see what a check reads, so it relies on a check only if its step declares enough.
+//! still exists. The engine cannot see what a check reads, so it relies on a check only if it declares `detects_undo`.
 
 use crate::contract::{Defaults, StepContract};
 use crate::decide::Situation;
@@ -10,10 +10,10 @@ use crate::run::CallNumber;
 
 /// Returns whether the step declares that a restore cannot have changed the answer of its check.
 ///
-/// Nothing removes an irreversible effect, and `detects_undo` says that the check shows what happened in the lost period.
-/// A barrier row is in the application's tables, whatever else its step declares.
+/// `irreversible` does not say that: a pivot may be a row in the application's tables, such as a confirmed booking.
+/// A barrier row is always in those tables, whatever else its step declares.
 pub(super) fn sees_lost_period(contract: &StepContract) -> bool {
-    has_effect_elsewhere(contract) && (contract.is_irreversible() || contract.detects_undo())
+    has_effect_elsewhere(contract) && contract.detects_undo()
 }
 
 /// Returns whether a run may give up at this step without a review, if the step's check has found nothing.
