@@ -104,6 +104,12 @@ impl Chooser {
         }
     }
 
+    /// Whether the schedule lists this choice for the next choice point.
+    pub(crate) fn is_next(&self, choice: Choice) -> bool {
+        let inner = self.inner();
+        inner.schedule.get(&inner.visited.len()) == Some(&choice)
+    }
+
     /// Whether `reduction` may omit options at the next choice point, which is neither random nor in the schedule.
     pub(crate) fn is_searching(&self) -> bool {
         let inner = self.inner();
@@ -263,7 +269,8 @@ impl Chooser {
         self.inner().pruned_at
     }
 
-    /// Returns how often the message with this index has arrived. After a restore, it can be sent again.
+    /// Returns how often the message with this index has arrived. After a restore or to a second run, it can be sent
+    /// again.
     pub(crate) fn arrivals(&self, message: usize) -> usize {
         let delivers = |visited: &&ChoicePoint| match visited.taken {
             Choice::Post(index) | Choice::Receive(index) => index == message,
@@ -274,7 +281,8 @@ impl Chooser {
             }
             _ => false,
         };
-        self.inner().visited.iter().rev().take_while(|visited| !visited.taken.is_restore()).filter(delivers).count()
+        let starts_anew = |choice: Choice| choice.is_restore() || choice == Choice::Event(Kind::SecondRun.event());
+        self.inner().visited.iter().rev().take_while(|visited| !starts_anew(visited.taken)).filter(delivers).count()
     }
 
     pub(crate) fn count(&self) -> usize {

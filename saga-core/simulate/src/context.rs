@@ -160,8 +160,7 @@ impl Context {
 
     /// Reports a bug in a step, its undo or its check, with the step's source location.
     pub(crate) fn report_bug(&self, step: &dyn AnyStep, message: String) {
-        let location = step.place().map_or_else(String::new, |location| format!("\n  --> {location}"));
-        self.chooser.report_violation(message + &location);
+        self.chooser.report_violation(with_place(step, message));
     }
 
     /// Disconnects the worker until its leases have expired. Completes when the worker reconnects.
@@ -398,5 +397,13 @@ impl Context {
         let run = run.unwrap_or(RunId(uuid::Uuid::nil()));
         let state = self.state_hash(run, &label, &[]).await;
         self.chooser.choose(label, options, state)
+    }
+}
+
+/// Adds the place of the step in the user's source to a message about it.
+pub(crate) fn with_place(step: &dyn AnyStep, message: String) -> String {
+    match step.place() {
+        Some(place) => format!("{message}\n  --> {place}"),
+        None => message,
     }
 }

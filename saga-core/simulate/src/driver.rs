@@ -3,6 +3,8 @@
 //! A *choice point* is a place where a fault or an event can occur, such as a commit. A *schedule* lists the choices
 //! that deviate from the happy path. An execution is *pruned* when it reaches a state that is already explored.
 
+mod end;
+
 use super::backups::Backups;
 use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
@@ -12,7 +14,7 @@ use super::events::adoption::Adoptable;
 use super::events::{self, crash_loops, handovers, pauses, restores, sweeps};
 use super::fleet::Fleet;
 use super::invariants;
-use super::invariants::base::{self, End};
+use super::invariants::base::End;
 use super::names::{StepPath, definitions_of};
 use super::network::real_io::BlockingThreads;
 use super::notation::{Mode, Version};
@@ -24,13 +26,13 @@ use super::record::{Record, Rollout};
 use super::runs::{Runs, signal_waits, timers};
 use super::sagas::SagaSet;
 use super::search::{ChoicePoint, ExploredStates};
+use super::second_run;
 use super::setup::{Setup, Starter};
 use super::trace::Trace;
 use super::transactional_start::start_in_a_transaction;
 use super::world::{KEY, World};
 use saga_engine::encoding::Encoding;
 use saga_model::decide::{State, long_waits};
-use saga_model::exchange::catch_panic;
 use saga_model::journal::{Run, WaitName};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_operator::OperatorClient;
@@ -61,6 +63,8 @@ pub(crate) enum ScheduleEnd {
     Idle(Box<End>, Vec<String>),
     /// The execution reached an explored state.
     Pruned,
+    /// A second run has called the checks of the undone steps, and none of them has found an effect.
+    SecondRunPassed,
     Endless,
     Violation(String),
 }
@@ -241,28 +245,55 @@ impl<'a> Driver<'a> {
         if !matches!(self.simulation.setup.starter, Starter::Worker) {
             self.context.take_backup();
         }
+        if let Some(early_end) = self.run_until_idle().await? {
+            return Ok(early_end);
+        }
+        match self.check_end().await.map_err(|violation| self.first_violation(violation))? {
+            ScheduleEnd::Idle(end, _) if self.context.chooser.is_next(second_run::event()) => {
+                self.drive_second_run(&end).await
+            }
+            end => Ok(end),
+        }
+    }
+
+    async fn drive_second_run(&mut self, first: &End) -> Result<ScheduleEnd, String> {
+        second_run::start(&self.context, first).await?;
+        self.fleet.poll_now();
+        // Only its checks count, and not how it ends.
+        drop(self.run_until_idle().await);
+        match self.context.record().second_run.mistake.take() {
+            Some(mistake) => Err(mistake),
+            None => Ok(ScheduleEnd::SecondRunPassed),
+        }
+    }
+
+    /// Prefers a violation that was reported earlier, because it may have caused this one.
+    fn first_violation(&self, violation: String) -> String {
+        self.context.chooser.violation().unwrap_or(violation)
+    }
+
+    /// Returns `None` once the runs are idle, or the end of an execution that stops before that.
+    async fn run_until_idle(&mut self) -> Result<Option<ScheduleEnd>, String> {
         let chooser = self.context.chooser.clone();
-        // Prefer a violation that was reported earlier, because it may have caused this one.
-        let first_violation = |violation| chooser.violation().unwrap_or(violation);
         loop {
             if let Some(violation) = chooser.violation() {
                 return Err(violation);
             }
             if chooser.pruned_at().is_some() {
-                return Ok(ScheduleEnd::Pruned);
+                return Ok(Some(ScheduleEnd::Pruned));
             }
             if chooser.count() > MAX_CHOICE_POINTS {
-                return Ok(ScheduleEnd::Endless);
+                return Ok(Some(ScheduleEnd::Endless));
             }
             self.fleet.ensure_workers().await?;
             if crash_loops::retry(&self.context).await.map_err(|error| error.to_string())? {
                 self.fleet.poll_now();
             }
             let next = if self.context.has_events { self.next_with_events().await } else { Ok(self.next().await) };
-            match next.map_err(first_violation)? {
+            match next.map_err(|violation| self.first_violation(violation))? {
                 Next::End if self.restore_or_recover().await? => self.fleet.poll_now(),
                 Next::End if super::drain::is_interrupted(&self.context).await => self.fleet.poll_now(),
-                Next::End => return self.check_end().await.map_err(first_violation),
+                Next::End => return Ok(None),
                 Next::Sleep(at_most) if chooser.pruned_at().is_none() => tokio::select! {
                     biased;
                     () = chooser.wake_driver.notified() => {}
@@ -527,61 +558,6 @@ impl<'a> Driver<'a> {
             self.fleet.poll_now();
         }
         None
-    }
-
-    async fn check_end(&self) -> Result<ScheduleEnd, String> {
-        let context = &*self.context;
-        let setup = &self.simulation.setup;
-        let runs = context.runs().await;
-        let reviews = context.open_reviews().await;
-        let end = base::build_end(context, &runs, &reviews)?;
-        if let Some(loss) = context.loss() {
-            context
-                .chooser
-                .violation()
-                .or_else(|| invariants::restores::check_doubles(context, &runs, &loss))
-                .or_else(|| invariants::restores::check_differences(context, &runs, &reviews, &loss))
-                .map_or(Ok(()), Err)?;
-            if invariants::restores::awaits_a_person(&runs, &reviews, &loss) || !loss.unguarded.is_empty() {
-                return Ok(ScheduleEnd::Idle(Box::new(end), Vec::new()));
-            }
-        }
-        let mut violation = invariants::inbox::check(context, &runs)
-            .await
-            .or_else(|| base::check_end(context, &end, &runs, &reviews))
-            .or_else(|| base::check_unprovoked_reviews(context, &end))
-            .or_else(|| invariants::long_waits::check(context, &runs))
-            .or_else(|| super::long_steps::check_heartbeats(context, &end))
-            .or_else(|| invariants::compounds::check(context, &runs))
-            .or_else(|| invariants::declarations::check_leftovers(context, &runs))
-            .or_else(|| invariants::once::check(context, &runs));
-        if violation.is_none() && context.has_events {
-            violation = invariants::at_end(context, &runs).await;
-        }
-        let end = base::without_competitors(context, end);
-        #[cfg(feature = "schedules")]
-        if let Starter::Schedule(overlap) = setup.starter {
-            violation = violation.or_else(|| super::scheduled_start::check(&end, overlap));
-        }
-        if let Some(violation) = context.chooser.violation().or(violation) {
-            return Err(violation);
-        }
-        // A user's check may assume that no review opens, because the faults that the test allows cannot use up the
-        // retries. But one secondary fault, such as a stored error, can use up all of them, and a free fault comes on
-        // top of the allowed number. If such a schedule ends in a review, list the failed checks as excused instead of
-        // failing.
-        let exceeds_faults = context.chooser.has_free_fault || context.chooser.has_taken(Choice::is_secondary);
-        // A check may also assume that a completed run has the effect of each `retriable` step, which a skip breaks.
-        let has_skipped_step = runs.iter().any(|run| run.steps().any(|(call, _)| run.is_skipped(call)));
-        if (!reviews.is_empty() && exceeds_faults) || has_skipped_step {
-            let failed = setup.checks.iter().filter(|(_, check)| catch_panic(|| check(&end)) != Some(true));
-            let excused = failed.map(|(name, _)| name.clone()).collect();
-            return Ok(ScheduleEnd::Idle(Box::new(end), excused));
-        }
-        match setup.checks.iter().find(|(_, check)| !check(&end)) {
-            Some((name, _)) => Err(failed_check(name)),
-            None => Ok(ScheduleEnd::Idle(Box::new(end), Vec::new())),
-        }
     }
 }
 

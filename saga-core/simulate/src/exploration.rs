@@ -20,9 +20,11 @@ use super::restore_search;
 use super::runs::effect_key;
 use super::sagas::SagaSet;
 use super::search::Search;
+use super::second_run;
 use super::setup::Setup;
+use saga_model::contract::Defaults;
 use saga_model::definition::Definition;
-use std::collections::{BTreeSet, HashSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::num::NonZero;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -30,6 +32,14 @@ use std::time::Instant;
 
 /// How many schedules are executed in parallel before their results are merged.
 const BATCH: usize = 64;
+
+/// What the executions so far have reached.
+#[derive(Default)]
+struct Reached {
+    tried: BTreeSet<StepPath>,
+    /// For each step that the search has undone, the first such schedule, followed by a second run.
+    second_runs: BTreeMap<String, Schedule>,
+}
 
 impl Simulation {
     pub(crate) fn new(sagas: SagaSet, setup: Setup) -> Simulation {
@@ -62,13 +72,13 @@ impl Simulation {
             self.check_messages_are_bounded()?;
         }
         // Run the exhaustive search.
-        let mut tried: BTreeSet<StepPath> = BTreeSet::new();
+        let mut reached = Reached::default();
         let budget = Budget::new(self.setup.faults, self.setup.events.unwrap_or(0));
-        let search = self.search(budget, &mut summary, &mut tried)?;
+        let search = self.search(budget, &mut summary, &mut reached)?;
         (summary.ends, summary.states) = search.ends();
         summary.schedules = summary.ends.values().fold(0, |all, times| all.saturating_add(*times));
         summary.pruned = summary.schedules.saturating_sub(summary.played);
-        let new_states = self.run_random_schedules(&search, &mut summary, &mut tried)?;
+        let new_states = self.run_random_schedules(&search, &mut summary, &mut reached)?;
         if self.setup.events.is_some() && self.sagas.can_use_direct_claims() {
             // Users' tests look for this name among the events.
             let separate = summary.events.get(Kind::SeparateClaims.event().name()).copied().unwrap_or(0);
@@ -78,11 +88,12 @@ impl Simulation {
             self.search_restores(&mut summary)?;
         }
         if self.setup.faults == 1 && !self.setup.only_walks {
-            self.search_with_free_fault(&mut summary, &mut tried)?;
+            self.search_with_free_fault(&mut summary, &mut reached)?;
         }
+        self.play_second_runs(&reached)?;
         self.test_the_check(happy_path).map_err(Counterexample::without_schedule)?;
         summary.states += if self.setup.only_walks { 0 } else { new_states };
-        self.list_unexercised(&tried, &mut summary);
+        self.list_unexercised(&reached.tried, &mut summary);
         summary.took = started.elapsed();
         Ok(summary)
     }
@@ -92,7 +103,7 @@ impl Simulation {
         &self,
         search: &Search,
         summary: &mut Summary,
-        tried: &mut BTreeSet<StepPath>,
+        reached: &mut Reached,
     ) -> Result<usize, Box<Counterexample>> {
         let mut new_states = HashSet::new();
         let random = usize::try_from(self.setup.walks).unwrap_or(usize::MAX);
@@ -104,7 +115,7 @@ impl Simulation {
                 self.compare_stores(self.execute(&Schedule::default(), strategy, known), Mode::CURRENT)
             });
             for execution in executions {
-                tried.extend(&execution.tried);
+                reached.tried.extend(&execution.tried);
                 self.note_excused(summary, &execution);
                 let states = execution.visited.iter().map(|visited| visited.state);
                 new_states.extend(states.filter(|state| !search.known.has(*state, Budget::default())));
@@ -129,7 +140,7 @@ impl Simulation {
         &self,
         budget: Budget,
         summary: &mut Summary,
-        tried: &mut BTreeSet<StepPath>,
+        reached: &mut Reached,
     ) -> Result<Search, Box<Counterexample>> {
         let mut search = Search::new(budget);
         let has_free_fault = budget.faults > self.setup.faults;
@@ -149,7 +160,8 @@ impl Simulation {
                 self.execute_on(None, chooser)
             });
             for (candidate, execution) in batch.iter().zip(executions) {
-                tried.extend(&execution.tried);
+                reached.tried.extend(&execution.tried);
+                self.plan_second_runs(&execution, reached);
                 self.note_excused(summary, &execution);
                 count_events(summary, &execution);
                 let end = || evaluate(&execution, || self.text_of(Mode::CURRENT, &execution));
@@ -173,15 +185,41 @@ impl Simulation {
     ///
     /// Users' tests compare the first finding, the ends and the counts, so this search comes last and has its own
     /// count.
-    fn search_with_free_fault(
-        &self,
-        summary: &mut Summary,
-        tried: &mut BTreeSet<StepPath>,
-    ) -> Result<(), Box<Counterexample>> {
+    fn search_with_free_fault(&self, summary: &mut Summary, reached: &mut Reached) -> Result<(), Box<Counterexample>> {
         let mut separate = Summary { excused: std::mem::take(&mut summary.excused), ..Summary::default() };
-        self.search(Budget::WITH_FREE_FAULT, &mut separate, tried)?;
+        self.search(Budget::WITH_FREE_FAULT, &mut separate, reached)?;
         summary.played_with_free_fault = separate.played;
         summary.excused = separate.excused;
+        Ok(())
+    }
+
+    /// Notes the schedule of an execution that is the first to undo a step. Earlier defaults have no second runs, because
+    /// a released test may have a mock that cannot tell two runs apart.
+    fn plan_second_runs(&self, execution: &Execution, reached: &mut Reached) {
+        let ScheduleEnd::Idle(end, _) = &execution.end else { return };
+        if self.setup.retries.version() < Defaults::V1 {
+            return;
+        }
+        for step in second_run::undone_steps(end) {
+            reached.second_runs.entry(step).or_insert_with(|| {
+                let mut schedule = schedule_of(execution);
+                schedule.0.push((execution.visited.len(), second_run::event()));
+                schedule
+            });
+        }
+    }
+
+    /// Plays the second runs that can call a check of the user's. They are not counted in the summary.
+    fn play_second_runs(&self, reached: &Reached) -> Result<(), Box<Counterexample>> {
+        let explored = self.sagas.definition();
+        let steps = definitions_of(explored).into_values().flat_map(Definition::steps);
+        let checked = steps.filter(|step| step.verification.is_some());
+        let with_own_code = checked.filter(|step| self.setup.declared_output(step, explored).is_none());
+        for name in BTreeSet::from_iter(with_own_code.map(|step| step.name)) {
+            let Some(schedule) = reached.second_runs.get(name) else { continue };
+            let execution = self.repeat(None, schedule, Mode::CURRENT);
+            evaluate(&execution, || self.text_of(Mode::CURRENT, &execution))?;
+        }
         Ok(())
     }
 
@@ -294,7 +332,7 @@ impl Simulation {
         let found = match other.end {
             ScheduleEnd::Idle(end, _) => describe_end(&end),
             ScheduleEnd::Violation(violation) => violation,
-            ScheduleEnd::Pruned | ScheduleEnd::Endless => "no end".to_owned(),
+            ScheduleEnd::Pruned | ScheduleEnd::SecondRunPassed | ScheduleEnd::Endless => "no end".to_owned(),
         };
         if expected == found {
             return execution;
@@ -326,7 +364,7 @@ fn violation_in_replay(execution: &Execution) -> Option<String> {
     match &execution.end {
         ScheduleEnd::Violation(violation) => Some(violation.clone()),
         ScheduleEnd::Idle(_, excused) => excused.first().map(|name| failed_check(name)),
-        ScheduleEnd::Pruned | ScheduleEnd::Endless => None,
+        ScheduleEnd::Pruned | ScheduleEnd::SecondRunPassed | ScheduleEnd::Endless => None,
     }
 }
 
@@ -357,11 +395,12 @@ fn count_schedule(
     Ok(())
 }
 
-/// Describes the end of an execution, or returns `None` if it was pruned. Fails with a counterexample on a violation.
+/// Describes the end of an execution, or returns `None` if it was pruned or had a second run. Fails with a
+/// counterexample on a violation.
 fn evaluate(execution: &Execution, schedule: impl FnOnce() -> String) -> Result<Option<String>, Box<Counterexample>> {
     let violation = match &execution.end {
         ScheduleEnd::Idle(end, _) => return Ok(Some(describe_end(end))),
-        ScheduleEnd::Pruned => return Ok(None),
+        ScheduleEnd::Pruned | ScheduleEnd::SecondRunPassed => return Ok(None),
         ScheduleEnd::Violation(violation) => violation.clone(),
         ScheduleEnd::Endless => format!(
             "the run is still busy after {MAX_CHOICE_POINTS} commits, attempts and waits: a loop has no end, \

@@ -18,6 +18,7 @@ use super::real_env::RealEnv;
 use super::real_env_attempt::RealEnvAttempt;
 use super::real_step::{Outside, RealAttempt, apply_modelled_effect};
 use super::record::{Generation, Killed};
+use super::second_run;
 use super::store::SimulatedStore;
 use saga_engine::authoring::step::Commit;
 use saga_engine::authoring::step_table::{AnyStep, ApplyHooks, AttemptFuture, AttemptInput, AttemptResult};
@@ -140,6 +141,10 @@ impl FaultInjector {
         }
 
         let choice = self.choose_fault(phase, &cx, label).await;
+        if phase == Phase::Forward && second_run::take_check(&context, &*self.step) {
+            let checked = self.take_effect(Phase::Check, cx.clone(), input.clone(), RequestFaults::Off).await?;
+            second_run::note_check(&context, &*self.step, &checked.outcome);
+        }
         match choice {
             Choice::Slow => {
                 tokio::time::sleep(SLOW).await;

@@ -55,6 +55,7 @@ mod sagas;
 #[cfg(feature = "schedules")]
 mod scheduled_start;
 mod search;
+mod second_run;
 mod setup;
 mod state_graph;
 mod state_hash;

@@ -94,6 +94,15 @@ pub(crate) struct Record {
     pub(crate) has_direct_claims: bool,
     /// Whether a sweep is among the events.
     pub(crate) has_sweeps: bool,
+    pub(crate) second_run: SecondRun,
+}
+
+/// What a second run with the same inputs has learned about the steps' checks.
+#[derive(Debug, Default)]
+pub(crate) struct SecondRun {
+    /// The steps that the first run has undone, and whose checks the second has not called yet.
+    pub(crate) unchecked: BTreeSet<String>,
+    pub(crate) mistake: Option<String>,
 }
 
 /// The shortest delay that must follow a failed attempt.

@@ -23,6 +23,7 @@ mod record_ids;
 mod restored_tables;
 mod restores;
 mod sampling;
+mod second_runs;
 mod server_change;
 mod starts;
 mod unproven;

@@ -28,6 +28,7 @@ use super::{Idempotency, StepContract};
 /// | a restored run asks a person to compare it with the services | up to three times about its path, and once about an undo | at most once |
 /// | after a change of the store's server, a `not_idempotent` step with a check is | sent | looked up first |
 /// | the check of a `not_idempotent` step trusts a 404 or 410 that | no known proxy sends | `not_found` or a preset describes |
+/// | a simulation tests whether a check finds the undone effect of an earlier run | no | yes |
 /// | without a trace `Propagator`, spans have | each field under two names | each field once, and none that is empty or follows from the others |
 ///
 /// The ranges come from the jitter. Under `V1`, the delay between two attempts doubles from 1 second to 5 minutes.

@@ -79,6 +79,7 @@ pub(crate) enum Kind {
     StaleSend,
     StaleCancel,
     AnswerSecond,
+    SecondRun,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -146,6 +147,7 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::StaleSend, "stale-send", 3, COUNTED),
     (Kind::StaleCancel, "stale-cancel", 1, COUNTED),
     (Kind::AnswerSecond, "answer-second", 3, COUNTED),
+    (Kind::SecondRun, "second-run", 0, FREE),
 ];
 
 /// The entry of one kind in [`KINDS`].

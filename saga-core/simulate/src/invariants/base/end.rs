@@ -69,7 +69,7 @@ impl End {
     }
 
     /// Iterates over this run and its `children`.
-    pub(super) fn all(&self) -> impl Iterator<Item = &End> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &End> {
         std::iter::once(self).chain(&self.children)
     }
 
