@@ -45,7 +45,7 @@ async fn find_hold(cx: &StepCx<Payments>) -> Result<CheckResult<Payment>, Paymen
 #[step(
     name = "payments.capture",
     irreversible,
-    verifiable(check = find_capture),
+    verifiable(check = find_capture, detects_undo),
     idempotent,
     amount(value = hold.recorded_cents(), currency = "EUR"),
     timeout = TIMEOUT

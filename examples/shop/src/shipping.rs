@@ -66,7 +66,7 @@ async fn find_label(cx: &StepCx<Carrier>) -> Result<CheckResult<Label>, HttpFail
 }
 
 /// Hands the parcel to the carrier. Dispatching a label again changes nothing.
-#[step(irreversible, verifiable(check = find_dispatch), idempotent, breaker = CARRIER)]
+#[step(irreversible, verifiable(check = find_dispatch, detects_undo), idempotent, breaker = CARRIER)]
 pub async fn dispatch(cx: &StepCx<Carrier>, label: Done<buy_label>) -> Result<Label, HttpFailure> {
     cx.env().0.post(format!("/labels/{}/dispatch", segment(&label.id))).send(cx).await?.json()
 }

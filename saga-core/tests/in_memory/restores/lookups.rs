@@ -59,12 +59,12 @@ pub async fn label(cx: &StepCx<Site>) -> Outcome {
     apply_unless_voided(cx)
 }
 
-#[step(irreversible, verifiable(check = find), idempotent(key))]
+#[step(irreversible, verifiable(check = find, detects_undo), idempotent(key))]
 pub async fn capture(cx: &StepCx<Site>) -> Outcome {
     apply(cx.env(), cx.key().to_owned())
 }
 
-#[step(irreversible, verifiable(check = find), idempotent(key))]
+#[step(irreversible, verifiable(check = find, detects_undo), idempotent(key))]
 pub async fn dispatch(cx: &StepCx<Site>, is_heavy: bool) -> Outcome {
     if is_heavy {
         return Err(PlainFailure::refused("no van"));
@@ -107,8 +107,16 @@ pub async fn basket(cx: &mut Saga, parcels: Vec<bool>) -> Outcome {
     Ok(())
 }
 
+/// Starts with its pivot, so no earlier check can show that a run is new.
+#[saga(version = 1, owner = "warehouse")]
+pub async fn pickup(cx: &mut Saga, is_heavy: bool) -> Outcome {
+    dispatch(cx, is_heavy).await?;
+    thank(cx).await?;
+    Ok(())
+}
+
 fn builder(site: &Site) -> EngineBuilder<Site> {
-    site.builder().defaults(Defaults::V1).saga_with_children::<basket>()
+    site.builder().defaults(Defaults::V1).saga_with_children::<basket>().saga::<pickup>()
 }
 
 /// Returns a site whose store has the key policy of the defaults.
@@ -143,6 +151,15 @@ async fn a_new_order_needs_no_person() {
     assert_eq!(order(&site, "honest", true).await, State::Completed);
     assert_eq!(order(&site, "fraud", false).await, State::Refused);
     assert_eq!([":capture", ":dispatch", ":refund"].map(|step| count(&site, step)), [1, 1, 1]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refused_pivot_needs_no_person_if_its_check_declares_detects_undo() {
+    let site = open_site().await;
+    site.lose(async {}).await;
+    let run = site.client().start(pickup(true)).key("piano").await.unwrap();
+    work(builder(&site)).await;
+    assert_eq!(run.status().await.unwrap().state, State::Refused);
 }
 
 #[tokio::test(start_paused = true)]
