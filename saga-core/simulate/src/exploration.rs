@@ -24,7 +24,7 @@ use super::second_run;
 use super::setup::Setup;
 use saga_model::contract::Defaults;
 use saga_model::definition::Definition;
-use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
+use std::collections::{BTreeSet, HashSet, VecDeque};
 use std::num::NonZero;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -37,8 +37,8 @@ const BATCH: usize = 64;
 #[derive(Default)]
 struct Reached {
     tried: BTreeSet<StepPath>,
-    /// For each step that the search has undone, the first such schedule, followed by a second run.
-    second_runs: BTreeMap<String, Schedule>,
+    /// The names of the steps that the search has undone.
+    undone: BTreeSet<String>,
 }
 
 impl Simulation {
@@ -90,7 +90,6 @@ impl Simulation {
         if self.setup.faults == 1 && !self.setup.only_walks {
             self.search_with_free_fault(&mut summary, &mut reached)?;
         }
-        self.play_second_runs(&reached)?;
         self.test_the_check(happy_path).map_err(Counterexample::without_schedule)?;
         summary.states += if self.setup.only_walks { 0 } else { new_states };
         self.list_unexercised(&reached.tried, &mut summary);
@@ -161,7 +160,7 @@ impl Simulation {
             });
             for (candidate, execution) in batch.iter().zip(executions) {
                 reached.tried.extend(&execution.tried);
-                self.plan_second_runs(&execution, reached);
+                self.try_second_run(&execution, reached)?;
                 self.note_excused(summary, &execution);
                 count_events(summary, &execution);
                 let end = || evaluate(&execution, || self.text_of(Mode::CURRENT, &execution));
@@ -193,34 +192,29 @@ impl Simulation {
         Ok(())
     }
 
-    /// Notes the schedule of an execution that is the first to undo a step. Earlier defaults have no second runs, because
-    /// a released test may have a mock that cannot tell two runs apart.
-    fn plan_second_runs(&self, execution: &Execution, reached: &mut Reached) {
-        let ScheduleEnd::Idle(end, _) = &execution.end else { return };
+    /// Repeats an execution with a second run, if it is the first to undo a step that has a check of the user's. Earlier
+    /// defaults have no second runs, because a released test may have a mock that cannot tell two runs apart.
+    fn try_second_run(&self, execution: &Execution, reached: &mut Reached) -> Result<(), Box<Counterexample>> {
+        let ScheduleEnd::Idle(end, _) = &execution.end else { return Ok(()) };
         if self.setup.retries.version() < Defaults::V1 {
-            return;
+            return Ok(());
         }
-        for step in second_run::undone_steps(end) {
-            reached.second_runs.entry(step).or_insert_with(|| {
-                let mut schedule = schedule_of(execution);
-                schedule.0.push((execution.visited.len(), second_run::event()));
-                schedule
-            });
+        let newly_undone = &second_run::undone_steps(end) - &reached.undone;
+        reached.undone.extend(newly_undone.iter().cloned());
+        if !newly_undone.iter().any(|step| self.runs_own_check(step)) {
+            return Ok(());
         }
+        let mut schedule = schedule_of(execution);
+        schedule.0.push((execution.visited.len(), second_run::event()));
+        let repeated = self.repeat(None, &schedule, Mode::CURRENT);
+        evaluate(&repeated, || self.text_of(Mode::CURRENT, &repeated)).map(drop)
     }
 
-    /// Plays the second runs that can call a check of the user's. They are not counted in the summary.
-    fn play_second_runs(&self, reached: &Reached) -> Result<(), Box<Counterexample>> {
+    /// Returns whether the step with this name has a check that no model replaces.
+    fn runs_own_check(&self, name: &str) -> bool {
         let explored = self.sagas.definition();
-        let steps = definitions_of(explored).into_values().flat_map(Definition::steps);
-        let checked = steps.filter(|step| step.verification.is_some());
-        let with_own_code = checked.filter(|step| self.setup.declared_output(step, explored).is_none());
-        for name in BTreeSet::from_iter(with_own_code.map(|step| step.name)) {
-            let Some(schedule) = reached.second_runs.get(name) else { continue };
-            let execution = self.repeat(None, schedule, Mode::CURRENT);
-            evaluate(&execution, || self.text_of(Mode::CURRENT, &execution))?;
-        }
-        Ok(())
+        let mut steps = definitions_of(explored).into_values().filter_map(|saga| saga.step(name));
+        steps.any(|step| step.verification.is_some() && self.setup.declared_output(step, explored).is_none())
     }
 
     fn check_count(&self, played: usize) -> Result<(), Box<Counterexample>> {

@@ -143,7 +143,7 @@ impl FaultInjector {
         let choice = self.choose_fault(phase, &cx, label).await;
         if phase == Phase::Forward && second_run::take_check(&context, &*self.step) {
             let checked = self.take_effect(Phase::Check, cx.clone(), input.clone(), RequestFaults::Off).await?;
-            second_run::note_check(&context, &*self.step, &checked.outcome);
+            second_run::judge_check(&context, &*self.step, &checked.outcome).await;
         }
         match choice {
             Choice::Slow => {

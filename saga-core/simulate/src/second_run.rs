@@ -56,12 +56,16 @@ pub(crate) fn take_check(context: &Context, step: &dyn AnyStep) -> bool {
     contract.verification.is_some() && context.record().second_run.unchecked.remove(contract.name)
 }
 
-/// Records a mistake if that check has found an effect.
-pub(crate) fn note_check(context: &Context, step: &dyn AnyStep, outcome: &Outcome) {
+/// Ends the execution with a mistake if that check has found an effect, and then never completes.
+pub(crate) async fn judge_check(context: &Context, step: &dyn AnyStep, outcome: &Outcome) {
     if !matches!(outcome, Outcome::Found(CheckResult::Applied(_))) {
         return;
     }
     let name = step.contract().name;
+    // This point has no alternative. It only shows the check in the trace.
+    context
+        .choose(None, format!("  the check of {name} returns `Applied` before the step is sent"), vec![Choice::Go])
+        .await;
     let message = format!(
         "the check of {name} finds the undone effect of an earlier run with the same inputs. If the request of {name} \
          were lost, this run would continue without its effect: send `cx.key()` with the request, for example as its \
@@ -69,6 +73,6 @@ pub(crate) fn note_check(context: &Context, step: &dyn AnyStep, outcome: &Outcom
     );
     let mistake = with_place(step, message);
     context.record().second_run.mistake = Some(mistake.clone());
-    // Ends the execution.
     context.chooser.report_violation(mistake);
+    std::future::pending().await
 }

@@ -99,6 +99,9 @@ fn order_7() -> Start<checkout> {
 #[track_caller]
 fn assert_finds_the_refunded_payment(found: &Counterexample) {
     assert!(found.fault.starts_with("the check of charge finds the undone effect of an earlier run"), "{found}");
+    let trace = found.to_string();
+    let last_point = trace.lines().nth_back(2).unwrap();
+    assert!(last_point.contains("the check of charge returns `Applied`"), "{found}");
 }
 
 #[test]
