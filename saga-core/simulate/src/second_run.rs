@@ -69,7 +69,8 @@ pub(crate) async fn judge_check(context: &Context, step: &dyn AnyStep, outcome: 
     let message = format!(
         "the check of {name} finds the undone effect of an earlier run with the same inputs. If the request of {name} \
          were lost, this run would continue without its effect: send `cx.key()` with the request, for example as its \
-         reference, and look for `cx.effect_key()` in the check"
+         reference, and look for `cx.effect_key()` in the check. If the service cannot store a key, have the check \
+         skip effects that were undone"
     );
     let mistake = with_place(step, message);
     context.record().second_run.mistake = Some(mistake.clone());

@@ -47,7 +47,8 @@ impl Provider {
         };
         let find = async |mock: Mock, Path(order): Path<String>| {
             let charges = mock.0.0.lock().unwrap();
-            charges.iter().find(|charge| charge.order == order).map(|charge| charge.id.clone()).unwrap_or_default()
+            let standing = charges.iter().find(|charge| charge.order == order && !charge.is_refunded);
+            standing.map(|charge| charge.id.clone()).unwrap_or_default()
         };
         let refund = async |mock: Mock, Path(id): Path<String>| {
             mock.0.0.lock().unwrap().iter_mut().find(|charge| charge.id == id).unwrap().is_refunded = true;
