@@ -17,7 +17,6 @@ use super::notation::{Mode, Version};
 use super::other_store::OtherStore;
 use super::report::{Counterexample, Summary};
 use super::restore_search;
-use super::runs::effect_key;
 use super::sagas::SagaSet;
 use super::search::Search;
 use super::second_run;
@@ -453,9 +452,8 @@ fn describe_end(end: &End) -> String {
 
 fn describe_run(end: &End) -> String {
     let review = end.review.as_ref().map(|review| format!(" ({})", review.reason.name())).unwrap_or_default();
-    let has_effect = |call| end.world.has_effect(&end.world.sent_as(&effect_key(&end.run, call)));
     let effects: Vec<&str> =
-        end.run.steps().filter(|(call, _)| has_effect(*call)).map(|(_, step)| &*step.step).collect();
+        end.run.steps().filter(|(call, _)| end.has_effect(*call)).map(|(_, step)| &*step.step).collect();
     let effects = if effects.is_empty() { "nothing".to_owned() } else { effects.join(", ") };
     let state = if end.run.next_turn.is_some() { "began again" } else { end.state.name() };
     format!("{state}{review}, there: {effects}")

@@ -10,7 +10,6 @@ use super::choice::Choice;
 use super::choice::event::Kind;
 use super::context::{Context, with_place};
 use super::invariants::base::End;
-use super::runs::effect_key;
 use saga_engine::authoring::CheckResult;
 use saga_engine::authoring::step_table::AnyStep;
 use saga_model::decide::Outcome;
@@ -30,9 +29,9 @@ pub(crate) fn undone_steps(end: &End) -> BTreeSet<String> {
     }
     let mut undone = BTreeSet::new();
     let mut standing = BTreeSet::new();
-    for End { run, world, .. } in end.all() {
-        for (call, step) in run.steps() {
-            if world.has_effect(&world.sent_as(&effect_key(run, call))) {
+    for end in end.all() {
+        for (call, step) in end.run.steps() {
+            if end.has_effect(call) {
                 standing.insert(step.step.to_string());
             } else if step.output().is_some() && step.undone == Some(By::Reply) {
                 undone.insert(step.step.to_string());

@@ -7,6 +7,7 @@ use saga_engine::authoring::SagaType;
 use saga_engine::{Completion, RunOutcome};
 use saga_model::decide::State;
 use saga_model::journal::{Phase, Run};
+use saga_model::run::CallNumber;
 use saga_store::ReviewRow;
 
 /// A run at the end of a schedule, as passed to [`Explore::check`](crate::Explore::check).
@@ -71,6 +72,11 @@ impl End {
     /// Iterates over this run and its `children`.
     pub(crate) fn all(&self) -> impl Iterator<Item = &End> {
         std::iter::once(self).chain(&self.children)
+    }
+
+    /// Returns whether the effect of one of this run's calls exists in the world.
+    pub(crate) fn has_effect(&self, call: CallNumber) -> bool {
+        self.world.has_effect(&self.world.sent_as(&effect_key(&self.run, call)))
     }
 
     /// Whether the run has asked a child to undo its effects, and that child has not ended yet.
