@@ -63,8 +63,8 @@ pub(crate) enum ScheduleEnd {
     Idle(Box<End>, Vec<String>),
     /// The execution reached an explored state.
     Pruned,
-    /// A second run has called the checks of the undone steps, and none of them has found an effect.
-    SecondRunPassed,
+    /// A second run has called the checks of the steps with these names, and none of them has found an effect.
+    SecondRunPassed(BTreeSet<String>),
     Endless,
     Violation(String),
 }
@@ -261,9 +261,10 @@ impl<'a> Driver<'a> {
         self.fleet.poll_now();
         // Only its checks count, and not how it ends.
         drop(self.run_until_idle().await);
-        match self.context.record().second_run.mistake.take() {
+        let second_run = std::mem::take(&mut self.context.record().second_run);
+        match second_run.mistake {
             Some(mistake) => Err(mistake),
-            None => Ok(ScheduleEnd::SecondRunPassed),
+            None => Ok(ScheduleEnd::SecondRunPassed(second_run.checked)),
         }
     }
 

@@ -38,6 +38,8 @@ struct Reached {
     tried: BTreeSet<StepPath>,
     /// The names of the steps that the search has undone.
     undone: BTreeSet<String>,
+    /// Those of them whose checks a second run has called.
+    checked: BTreeSet<String>,
 }
 
 impl Simulation {
@@ -91,7 +93,7 @@ impl Simulation {
         }
         self.test_the_check(happy_path).map_err(Counterexample::without_schedule)?;
         summary.states += if self.setup.only_walks { 0 } else { new_states };
-        self.list_unexercised(&reached.tried, &mut summary);
+        self.list_unexercised(&reached, &mut summary);
         summary.took = started.elapsed();
         Ok(summary)
     }
@@ -124,12 +126,15 @@ impl Simulation {
     }
 
     /// Lists the steps and features that no schedule has exercised.
-    fn list_unexercised(&self, tried: &BTreeSet<StepPath>, summary: &mut Summary) {
+    fn list_unexercised(&self, reached: &Reached, summary: &mut Summary) {
         let family = definitions_of(self.sagas.definition());
         let all = family.values().copied().flat_map(Definition::steps);
-        let missing = all.filter(|step| !tried.contains(&step.function()) && !family.contains_key(step.name));
+        let missing = all.filter(|step| !reached.tried.contains(&step.function()) && !family.contains_key(step.name));
         summary.never_ran = BTreeSet::from_iter(missing.map(|step| step.name)).into_iter().collect();
         summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
+        if reached.undone.difference(&reached.checked).any(|step| self.runs_own_check(step)) {
+            summary.skipped.push("checks that no second run reaches");
+        }
         coverage::list_untested(&self.sagas, &self.setup, summary);
     }
 
@@ -206,6 +211,9 @@ impl Simulation {
         let mut schedule = schedule_of(execution);
         schedule.0.push((execution.visited.len(), second_run::event()));
         let repeated = self.repeat(None, &schedule, Mode::CURRENT);
+        if let ScheduleEnd::SecondRunPassed(checked) = &repeated.end {
+            reached.checked.extend(checked.iter().cloned());
+        }
         evaluate(&repeated, || self.text_of(Mode::CURRENT, &repeated)).map(drop)
     }
 
@@ -325,7 +333,7 @@ impl Simulation {
         let found = match other.end {
             ScheduleEnd::Idle(end, _) => describe_end(&end),
             ScheduleEnd::Violation(violation) => violation,
-            ScheduleEnd::Pruned | ScheduleEnd::SecondRunPassed | ScheduleEnd::Endless => "no end".to_owned(),
+            ScheduleEnd::Pruned | ScheduleEnd::SecondRunPassed(_) | ScheduleEnd::Endless => "no end".to_owned(),
         };
         if expected == found {
             return execution;
@@ -357,7 +365,7 @@ fn violation_in_replay(execution: &Execution) -> Option<String> {
     match &execution.end {
         ScheduleEnd::Violation(violation) => Some(violation.clone()),
         ScheduleEnd::Idle(_, excused) => excused.first().map(|name| failed_check(name)),
-        ScheduleEnd::Pruned | ScheduleEnd::SecondRunPassed | ScheduleEnd::Endless => None,
+        ScheduleEnd::Pruned | ScheduleEnd::SecondRunPassed(_) | ScheduleEnd::Endless => None,
     }
 }
 
@@ -393,7 +401,7 @@ fn count_schedule(
 fn evaluate(execution: &Execution, schedule: impl FnOnce() -> String) -> Result<Option<String>, Box<Counterexample>> {
     let violation = match &execution.end {
         ScheduleEnd::Idle(end, _) => return Ok(Some(describe_end(end))),
-        ScheduleEnd::Pruned | ScheduleEnd::SecondRunPassed => return Ok(None),
+        ScheduleEnd::Pruned | ScheduleEnd::SecondRunPassed(_) => return Ok(None),
         ScheduleEnd::Violation(violation) => violation.clone(),
         ScheduleEnd::Endless => format!(
             "the run is still busy after {MAX_CHOICE_POINTS} commits, attempts and waits: a loop has no end, \

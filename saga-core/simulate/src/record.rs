@@ -100,8 +100,10 @@ pub(crate) struct Record {
 /// What a second run with the same inputs has learned about the steps' checks.
 #[derive(Debug, Default)]
 pub(crate) struct SecondRun {
-    /// The steps that the first run has undone, and whose checks the second has not called yet.
-    pub(crate) unchecked: BTreeSet<String>,
+    /// The steps that the first run has undone.
+    pub(crate) undone: BTreeSet<String>,
+    /// Those of them whose checks the second run has called.
+    pub(crate) checked: BTreeSet<String>,
     pub(crate) mistake: Option<String>,
 }
 

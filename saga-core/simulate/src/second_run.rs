@@ -44,7 +44,7 @@ pub(crate) fn undone_steps(end: &End) -> BTreeSet<String> {
 /// Starts the second run, after the first one has come to this end.
 pub(crate) async fn start(context: &Context, first: &End) -> Result<(), String> {
     context.choose(None, "the runs have ended".to_owned(), vec![Choice::Go, event()]).await;
-    context.record().second_run.unchecked = undone_steps(first);
+    context.record().second_run.undone = undone_steps(first);
     let started = context.sagas.start(&context.operators.client, "second run", None).await;
     started.map(drop).map_err(|error| format!("a second run cannot be started: {error}"))
 }
@@ -52,7 +52,9 @@ pub(crate) async fn start(context: &Context, first: &End) -> Result<(), String> 
 /// Returns whether the step's check must be called before the step is sent. That is so once for each undone step.
 pub(crate) fn take_check(context: &Context, step: &dyn AnyStep) -> bool {
     let contract = step.contract();
-    contract.verification.is_some() && context.record().second_run.unchecked.remove(contract.name)
+    let second_run = &mut context.record().second_run;
+    let applies = contract.verification.is_some() && second_run.undone.contains(contract.name);
+    applies && second_run.checked.insert(contract.name.to_owned())
 }
 
 /// Ends the execution with a mistake if that check has found an effect, and then never completes.

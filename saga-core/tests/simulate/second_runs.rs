@@ -11,6 +11,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 type Outcome<T = ()> = Result<T, PlainFailure>;
 
+const UNREACHED: &str = "checks that no second run reaches";
+
 struct Payment {
     order: String,
     reference: String,
@@ -116,7 +118,8 @@ fn a_check_by_order_is_reported_with_its_place_and_a_schedule() {
 
 #[test]
 fn a_check_by_reference_passes() {
-    with_fake(order_7, Lookup::ByReference).prove();
+    let summary = with_fake(order_7, Lookup::ByReference).prove();
+    assert!(!summary.skipped.contains(&UNREACHED), "{summary}");
 }
 
 #[test]
@@ -177,6 +180,26 @@ pub async fn basket_checkout(cx: &mut Saga) -> Outcome {
 #[test]
 fn a_check_by_an_id_that_each_run_gets_anew_passes() {
     with_fake(basket_checkout, Lookup::Any).prove();
+}
+
+#[step(read_only, idempotent)]
+pub async fn require_voucher(_cx: &StepCx<Provider>) -> Outcome {
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn voucher_checkout(cx: &mut Saga) -> Outcome {
+    if require_voucher(cx).await.is_err() {
+        charge(cx, "order-7").await?;
+    }
+    ship(cx).await?;
+    Ok(())
+}
+
+#[test]
+fn a_check_that_only_a_fault_leads_to_is_listed_as_skipped() {
+    let summary = with_fake(voucher_checkout, Lookup::Any).prove();
+    assert!(summary.skipped.contains(&UNREACHED), "{summary}");
 }
 
 /// The test's assertion is about one run, so it would fail if it saw the payment of the second.
