@@ -23,6 +23,7 @@ mod protocols;
 mod provider;
 mod replaying;
 mod retry_warnings;
+mod second_runs;
 mod server;
 mod simulation;
 mod slow_requests;
