@@ -145,12 +145,49 @@ pub async fn monthly_plain_rental(cx: &mut Saga, month: u32) -> Outcome {
     Ok(())
 }
 
+fn child_had_a_review(end: &End) -> bool {
+    end.children.iter().any(|child| !child.run.reviews.is_empty())
+}
+
 /// After the restore the check finds no hold, and the step is refused. The run cannot rule out a deposit.
 #[test]
 fn a_check_without_detects_undo_does_not_save_a_review_in_the_child_of_a_later_turn() {
-    let has_asked = |end: &End| end.children.iter().any(|child| !child.run.reviews.is_empty());
     let rentals = restored(|| monthly_plain_rental(0)).child::<plain_rental>();
-    rentals.check("a person was asked", has_asked).replay("restored").unwrap();
+    rentals.check("a person was asked", child_had_a_review).replay("restored").unwrap();
+}
+
+/// A pivot that could be a row in a restored table, as far as the engine can tell.
+#[step(irreversible, idempotent, verifiable(check = find))]
+pub async fn sell_taken_car(_cx: &StepCx<World>, _item: &str) -> Outcome {
+    Err(PlainFailure::refused("the car is taken"))
+}
+
+#[step(no_undo, retriable, idempotent(key))]
+pub async fn pay_dealer(cx: &StepCx<World>) -> Outcome {
+    cx.env().apply(cx.key());
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn sale(cx: &mut Saga) -> Outcome {
+    sell_taken_car(cx, "car").await?;
+    pay_dealer(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn monthly_sale(cx: &mut Saga, month: u32) -> Outcome {
+    if month == 0 {
+        return continue_as_new(cx, monthly_sale(1)).await;
+    }
+    child(cx, sale()).await?;
+    Ok(())
+}
+
+#[test]
+fn a_refused_pivot_without_detects_undo_reaches_a_person_in_the_child_of_a_later_turn() {
+    let sales = restored(|| monthly_sale(0)).child::<sale>();
+    sales.check("a person was asked", child_had_a_review).replay("restored").unwrap();
 }
 
 /// Like [`hold_taken_car`], but succeeds.
