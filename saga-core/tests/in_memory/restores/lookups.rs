@@ -59,12 +59,12 @@ pub async fn label(cx: &StepCx<Site>) -> Outcome {
     apply_unless_voided(cx)
 }
 
-#[step(irreversible, verifiable(check = find, detects_undo), idempotent(key))]
+#[step(irreversible, verifiable(check = find), idempotent(key))]
 pub async fn capture(cx: &StepCx<Site>) -> Outcome {
     apply(cx.env(), cx.key().to_owned())
 }
 
-#[step(irreversible, verifiable(check = find, detects_undo), idempotent(key))]
+#[step(irreversible, verifiable(check = find), idempotent(key))]
 pub async fn dispatch(cx: &StepCx<Site>, is_heavy: bool) -> Outcome {
     if is_heavy {
         return Err(PlainFailure::refused("no van"));
@@ -107,10 +107,15 @@ pub async fn basket(cx: &mut Saga, parcels: Vec<bool>) -> Outcome {
     Ok(())
 }
 
+#[step(irreversible, verifiable(check = find, detects_undo), idempotent)]
+pub async fn send_van(_cx: &StepCx<Site>) -> Outcome {
+    Err(PlainFailure::refused("no van"))
+}
+
 /// Starts with its pivot, so no earlier check can show that a run is new.
 #[saga(version = 1, owner = "warehouse")]
-pub async fn pickup(cx: &mut Saga, is_heavy: bool) -> Outcome {
-    dispatch(cx, is_heavy).await?;
+pub async fn pickup(cx: &mut Saga) -> Outcome {
+    send_van(cx).await?;
     thank(cx).await?;
     Ok(())
 }
@@ -157,7 +162,7 @@ async fn a_new_order_needs_no_person() {
 async fn a_refused_pivot_needs_no_person_if_its_check_declares_detects_undo() {
     let site = open_site().await;
     site.lose(async {}).await;
-    let run = site.client().start(pickup(true)).key("piano").await.unwrap();
+    let run = site.client().start(pickup()).key("piano").await.unwrap();
     work(builder(&site)).await;
     assert_eq!(run.status().await.unwrap().state, State::Refused);
 }
