@@ -124,7 +124,7 @@ pub async fn fallback(cx: &mut Saga) -> Result<(), SagaError> {
     Ok(())
 }
 
-#[step(irreversible, not_idempotent, verifiable(check = find_transfer, settle = "1s"))]
+#[step(irreversible, not_idempotent, verifiable(check = find_transfer, settle = "1s", detects_undo))]
 pub async fn final_transfer(cx: &StepCx<World>) -> Result<(), ServiceError> {
     cx.env().add(cx.key());
     Ok(())
