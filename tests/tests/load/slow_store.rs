@@ -40,10 +40,21 @@ pub async fn unlimited(cx: &mut Saga) -> Result<(), PlainFailure> {
     Ok(())
 }
 
+#[saga(version = 1, owner = "ops")]
+pub async fn unlimited_later(cx: &mut Saga) -> Result<(), PlainFailure> {
+    sleep(cx, seconds(10)).await;
+    request(cx, "later", 1_000).await?;
+    Ok(())
+}
+
 /// A database with a pool of 8 connections. As on PostgreSQL, commits, claims and renewals have their own.
 struct Database {
     pool: Semaphore,
     latency_millis: AtomicU64,
+    /// The further time that a request on the pool takes.
+    pool_millis: AtomicU64,
+    /// The further time that a read of registers takes.
+    register_millis: AtomicU64,
     /// The further time that a run needs to join a stored queue.
     join_millis: AtomicU64,
     is_down: AtomicBool,
@@ -59,6 +70,8 @@ impl Database {
         Arc::new(Database {
             pool: Semaphore::new(8),
             latency_millis: AtomicU64::new(0),
+            pool_millis: AtomicU64::new(0),
+            register_millis: AtomicU64::new(0),
             join_millis: AtomicU64::new(0),
             is_down: AtomicBool::new(false),
             has_no_journals: AtomicBool::new(false),
@@ -72,10 +85,14 @@ impl Database {
     }
 
     async fn round_trip(&self) {
-        let latency = self.latency_millis.load(SeqCst);
-        if latency > 0 {
-            tokio::time::sleep(Duration::from_millis(latency)).await;
-        }
+        delay(&self.latency_millis).await;
+    }
+}
+
+async fn delay(millis: &AtomicU64) {
+    let millis = millis.load(SeqCst);
+    if millis > 0 {
+        tokio::time::sleep(Duration::from_millis(millis)).await;
     }
 }
 
@@ -88,6 +105,7 @@ impl Interceptor for Database {
                 self.peak.fetch_max(self.pending.fetch_add(1, SeqCst) + 1, SeqCst);
                 let _connection = self.pool.acquire().await.unwrap();
                 self.round_trip().await;
+                delay(&self.pool_millis).await;
                 self.pending.fetch_sub(1, SeqCst);
             }
             let is_refused = name.starts_with("journal") && self.has_no_journals.load(SeqCst);
@@ -96,7 +114,10 @@ impl Interceptor for Database {
     }
 
     fn register_read(&self) -> StoreFuture<'_, ()> {
-        self.request("registers")
+        Box::pin(async move {
+            delay(&self.register_millis).await;
+            self.request("registers").await
+        })
     }
 
     fn swap<'a>(
@@ -108,9 +129,8 @@ impl Interceptor for Database {
     ) -> StoreFuture<'a, bool> {
         let name = name.to_owned();
         Box::pin(async move {
-            let join_millis = self.join_millis.load(SeqCst);
-            if join_millis > 0 && name.starts_with("limit-queue") && value.is_some() {
-                tokio::time::sleep(Duration::from_millis(join_millis)).await;
+            if name.starts_with("limit-queue") && value.is_some() {
+                delay(&self.join_millis).await;
             }
             self.request("swap").await?;
             registers.swap_register(&name, expected, value).await
@@ -194,6 +214,59 @@ async fn leases_without_a_driver_are_released_a_few_at_a_time() {
     database.has_no_journals.store(false, SeqCst);
     database.latency_millis.store(0, SeqCst);
     wait_until!(site.service.total() == 200, seconds = 30);
+}
+
+/// Before a worker loads a run, it checks that the store still has each commit that a pause has followed.
+#[tokio::test(start_paused = true)]
+async fn worker_loads_runs_again_after_it_could_only_commit_for_ten_minutes() {
+    let (site, database) = (Site::new(), Database::new());
+    let engine = database.worker(&site).saga::<unlimited>().start().await.unwrap();
+    let whole_pool = database.pool.acquire_many(8).await.unwrap();
+    for _ in 0..300 {
+        engine.start(unlimited()).await.unwrap();
+        pass(2).await;
+    }
+    assert_eq!(site.service.total(), 300);
+    drop(whole_pool);
+
+    site.start(10, |_| unlimited()).await;
+    assert_eq!(calls_at(50, &database, &site).await, 10);
+}
+
+#[tokio::test(start_paused = true)]
+async fn runs_that_arrive_during_a_slow_search_for_lost_commits_share_the_next_one() {
+    let (site, database) = (Site::new(), Database::new());
+    let engine = database.worker(&site).saga::<unlimited_later>().start().await.unwrap();
+    database.pool_millis.store(1_000, SeqCst);
+    for _ in 0..120 {
+        engine.start(unlimited_later()).await.unwrap();
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    }
+    pass(20).await;
+    assert_eq!(site.service.total(), 120);
+    assert_eq!(site.claims(&site.all_runs().await).await, 120, "each run is claimed once, after its sleep");
+}
+
+#[tokio::test(start_paused = true)]
+async fn runs_are_released_together_if_the_search_for_lost_commits_gets_no_answer() {
+    let (site, database) = (Site::new(), Database::new());
+    let _engine = database.worker(&site).saga::<unlimited>().start().await.unwrap();
+    pass(1).await;
+    database.register_millis.store(3_600_000, SeqCst);
+    let runs = site.start(20, |_| unlimited()).await;
+    wait_until!(site.rows(&runs).await.iter().all(|row| row.fence > 1), seconds = 60);
+    assert_eq!(site.service.total(), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn search_for_lost_commits_may_outlast_a_lease_if_each_read_is_answered() {
+    let (site, database) = (Site::new(), Database::new());
+    let engine = database.worker(&site).saga::<unlimited_later>().start().await.unwrap();
+    engine.start(unlimited_later()).await.unwrap();
+    // The read of the recovery takes 13 seconds, and that of the run 3 more.
+    database.register_millis.store(10_000, SeqCst);
+    database.pool_millis.store(3_000, SeqCst);
+    wait_until!(site.service.total() == 1, seconds = 60);
 }
 
 struct CountWarnings(Arc<AtomicUsize>);

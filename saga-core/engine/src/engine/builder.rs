@@ -430,7 +430,8 @@ impl EngineBuilder<()> {
         let breakers =
             LocalBreaker::load_all(self.plain_store.as_deref().unwrap_or(&*self.store), breakers, now).await?;
         let plain_store = self.plain_store.clone().unwrap_or_else(|| self.store.clone());
-        let losses = Losses::load(plain_store, worker.clone(), &self.profile, self.registry.retries.version()).await?;
+        let defaults = self.registry.retries.version();
+        let losses = Losses::load(plain_store, worker.clone(), self.settings.lease, &self.profile, defaults).await?;
         let slots = Slots::new(self.settings.concurrency, self.registry.saga_count());
         let write_ahead = WriteAhead {
             store: self.plain_store.unwrap_or_else(|| self.store.clone()),

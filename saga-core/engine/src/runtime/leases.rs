@@ -9,7 +9,7 @@ use super::slots::Slot;
 use crate::sync::Mutex;
 use crate::telemetry::blocked_threads::StepPolls;
 use saga_model::run::{RunId, RunMap, Timestamp};
-use saga_store::{InboxItem, Lease};
+use saga_store::{InboxItem, Lease, StoreError};
 use std::collections::BTreeSet;
 use std::collections::hash_map::Entry;
 use std::sync::Arc;
@@ -17,6 +17,15 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::sync::{Notify, SetOnce};
 use tokio::time::Instant;
+
+/// Limits a request to the length of a lease. A server that has failed may never answer.
+pub(crate) async fn with_lease_timeout<T>(
+    lease: Duration,
+    request: impl Future<Output = Result<T, StoreError>>,
+) -> Result<T, StoreError> {
+    let timed_out = |_| Err(StoreError::Unavailable(format!("no response within the lease duration, {lease:?}")));
+    tokio::time::timeout(lease, request).await.unwrap_or_else(timed_out)
+}
 
 /// An estimate of the store's clock: the last reading plus the time since.
 #[derive(Debug)]

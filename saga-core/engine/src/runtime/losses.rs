@@ -7,13 +7,15 @@
 //! A *recovery* is the stored record of such a loss, with the period whose commits may be gone. A *pause* is a gap
 //! between two of this worker's commits that is long enough for a failover.
 
+use super::leases::with_lease_timeout;
 use super::profile::Profile;
 use crate::sync::Mutex;
 use saga_model::contract::Defaults;
 use saga_model::recovery::{PROPAGATION, Recovery};
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::{RunId, RunMap, Timestamp};
 use saga_store::known_server::{self, KnownServer};
 use saga_store::{Page, RunFilter, Store, StoreError, WorkerId, recovery, registers};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -28,12 +30,15 @@ const MAX_AGE: Duration = PROPAGATION.saturating_sub(Duration::from_secs(3));
 /// After this time, a retention job in SQL may explain a missing run. Such a job leaves no audit record.
 const MIN_RETENTION: Duration = Duration::from_secs(3_600);
 
-/// A commit that the store has acknowledged.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// The number of runs in one read. It is small, because a custom store may read them one by one.
+const READ_BATCH: usize = 64;
+
+/// A commit that the store has acknowledged. Commits are ordered by their time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Commit {
+    pub(crate) at: Timestamp,
     pub(crate) run: RunId,
     pub(crate) length: u64,
-    pub(crate) at: Timestamp,
     /// Whether it has ended its run, so that a person may have deleted the run since.
     pub(crate) is_last: bool,
 }
@@ -47,7 +52,7 @@ struct State {
     /// The time of the latest commit or verification.
     seen: Instant,
     /// The commits to look for.
-    suspects: Vec<Commit>,
+    suspects: BTreeSet<Commit>,
     /// Whether the store has failed since the last verification.
     had_outage: bool,
     /// The time of a change of server that neither a recovery nor an operator has dealt with.
@@ -64,9 +69,15 @@ impl State {
 /// The state that one verification has started from.
 struct Verification {
     started: Instant,
-    /// The commits to look for, oldest first.
-    commits: Vec<Commit>,
+    /// The commits to look for. The oldest comes first, because the earliest lost commit bounds the period.
+    commits: BTreeSet<Commit>,
     had_outage: bool,
+}
+
+/// The result of a verification, which holds for all runs that were waiting when it started.
+struct Verdict {
+    started: Instant,
+    result: Result<(), StoreError>,
 }
 
 /// One worker's knowledge of lost commits.
@@ -74,19 +85,23 @@ pub(crate) struct Losses {
     /// `None` for a custom store without registers, and without [`Profile::detects_losses`].
     store: Option<Arc<dyn Store>>,
     worker: WorkerId,
+    /// The length of a lease, which is the timeout of each read and write of a verification.
+    lease: Duration,
     /// Whether runs look their steps up after a change of server.
     guards_server_changes: bool,
     // These two spare each decision the lock.
     has_recovery: AtomicBool,
     has_server_change: AtomicBool,
     state: Mutex<State>,
-    verifying: tokio::sync::Mutex<()>,
+    /// The verdict of the last [`Losses::verify_after_pause`] that has verified. It stays locked during the next one.
+    verifying: tokio::sync::Mutex<Option<Verdict>>,
 }
 
 impl Losses {
     pub(crate) async fn load(
         store: Arc<dyn Store>,
         worker: WorkerId,
+        lease: Duration,
         profile: &Profile,
         defaults: Defaults,
     ) -> Result<Losses, StoreError> {
@@ -110,6 +125,7 @@ impl Losses {
         let losses = Losses {
             store: if registers.is_some() && profile.detects_losses { Some(store) } else { None },
             worker,
+            lease,
             guards_server_changes,
             has_recovery: recovery.is_some().into(),
             has_server_change: AtomicBool::new(false),
@@ -118,7 +134,7 @@ impl Losses {
                 read,
                 latest: None,
                 seen: Instant::now(),
-                suspects: Vec::new(),
+                suspects: BTreeSet::new(),
                 had_outage: false,
                 server_change: None,
             }),
@@ -177,7 +193,7 @@ impl Losses {
     /// Has the next verification look for this commit.
     pub(crate) fn suspect(&self, commit: Commit) {
         if self.store.is_some() {
-            self.state.lock().suspects.push(commit);
+            self.state.lock().suspects.insert(commit);
         }
     }
 
@@ -187,6 +203,10 @@ impl Losses {
     }
 
     /// Calls [`Losses::verify`] if the store may have been replaced since the last commit, or if that is overdue.
+    ///
+    /// After a pause, the worker loads many runs at once. One of them verifies, and the others take its result, so each
+    /// waits for at most two verifications. Do not add a timeout that includes this wait: on a slow store, each run
+    /// would get its turn with too little time left, and no verification would ever finish.
     pub(crate) async fn verify_after_pause(&self) -> Result<(), StoreError> {
         let requested = Instant::now();
         let is_needed = || {
@@ -198,54 +218,83 @@ impl Losses {
         if self.store.is_none() || !is_needed() {
             return Ok(());
         }
-        // After a pause, the worker loads many runs at once. One of them verifies, and the others find it done.
-        let _turn = self.verifying.lock().await;
-        if is_needed() {
-            Box::pin(self.verify()).await?;
+        let mut last = self.verifying.lock().await;
+        if !is_needed() {
+            return Ok(());
         }
-        Ok(())
+        if let Some(verdict) = &*last
+            && verdict.started > requested
+        {
+            return verdict.result.clone();
+        }
+        let started = Instant::now();
+        let result = Box::pin(self.verify()).await;
+        *last = Some(Verdict { started, result: result.clone() });
+        result
     }
 
     /// Reads the store's recovery, and starts one if a commit is gone.
+    ///
+    /// Each read and write has a timeout, but the whole has none. A verification that is cut off starts over, and has
+    /// more commits to look for the next time.
     pub(crate) async fn verify(&self) -> Result<(), StoreError> {
         let Some(store) = self.store.as_deref() else { return Ok(()) };
         let Some(registers) = store.registers() else { return Ok(()) };
         let verification = self.begin_verification();
-        let mut current = recovery::read(registers).await?;
-        for commit in &verification.commits {
+        let mut current = self.timed(recovery::read(registers)).await?;
+        for commit in &self.unconfirmed(store, &verification.commits).await? {
             let covers_commit = |recovery: &Recovery| commit.at <= recovery.lost.until;
             if current.as_ref().is_some_and(covers_commit) {
                 continue;
             }
-            let Some(evidence) = evidence_of_loss(store, commit, verification.had_outage).await? else { continue };
-            let since = last_survivor(store, commit).await?;
-            let now = store.now().await?.max(commit.at);
+            let evidence = self.timed(evidence_of_loss(store, commit, verification.had_outage)).await?;
+            let Some(evidence) = evidence else { continue };
+            let since = self.timed(last_survivor(store, commit)).await?;
+            let now = self.timed(store.now()).await?.max(commit.at);
             let start = |earlier: Option<&Recovery>| match earlier {
                 // Another worker has noticed the same loss first.
                 Some(started) if covers_commit(started) => started.clone(),
                 _ => Recovery::new(earlier, since, now, &self.worker.0, &evidence),
             };
-            current = Some(recovery::update(registers, start).await?);
+            current = Some(self.timed(recovery::update(registers, start)).await?);
             error!(%since, evidence, "the store has lost commits, so a recovery has started: see `saga recovery show`");
-            known_server::accept(store).await?;
+            self.timed(known_server::accept(store)).await?;
         }
         // The store answers again after a failover. The runs that are due must not wait for the regular look at its server.
         if verification.had_outage && self.guards_server_changes {
-            self.note_server(known_server::record(store).await?.as_ref());
+            self.note_server(self.timed(known_server::record(store)).await?.as_ref());
         }
         self.finish_verification(verification, current);
         Ok(())
     }
 
+    async fn timed<T>(&self, request: impl Future<Output = Result<T, StoreError>>) -> Result<T, StoreError> {
+        with_lease_timeout(self.lease, request).await
+    }
+
+    /// Returns the commits that batched reads of their runs do not find, in order.
+    ///
+    /// Suppose that a worker can commit but not read for ten minutes. It collects hundreds of commits to look for, and
+    /// its runs would wait for a read of each.
+    async fn unconfirmed(&self, store: &dyn Store, commits: &BTreeSet<Commit>) -> Result<Vec<Commit>, StoreError> {
+        let runs = Vec::from_iter(BTreeSet::from_iter(commits.iter().map(|commit| commit.run)));
+        let mut lengths = RunMap::default();
+        for batch in runs.chunks(READ_BATCH) {
+            match self.timed(store.runs_by_id(batch.to_vec())).await {
+                Ok(rows) => lengths.extend(rows.into_iter().map(|row| (row.run, row.length))),
+                Err(error @ StoreError::Unavailable(_)) => return Err(error),
+                // One unreadable row can fail the whole batch, so `evidence_of_loss` reads each by itself.
+                Err(_) => {}
+            }
+        }
+        let is_stored = |commit: &Commit| lengths.get(&commit.run).is_some_and(|length| *length >= commit.length);
+        Ok(commits.iter().copied().filter(|commit| !is_stored(commit)).collect())
+    }
+
     fn begin_verification(&self) -> Verification {
         let state = self.state.lock();
-        let started = Instant::now();
-        let mut commits = Vec::from_iter(state.suspects.iter().copied().chain(state.latest));
-        let had_outage = state.had_outage;
-        drop(state);
-        // The earliest lost commit bounds the period.
-        commits.sort_by_key(|commit| commit.at);
-        Verification { started, commits, had_outage }
+        let commits = state.suspects.iter().copied().chain(state.latest).collect();
+        Verification { started: Instant::now(), commits, had_outage: state.had_outage }
     }
 
     /// Forgets the commits that were looked for, and caches `current`, the recovery that the store has now.

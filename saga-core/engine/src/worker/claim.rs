@@ -3,8 +3,9 @@
 //! An *open* slot is free for any run. The *reserve* is kept for sagas and tenants that hold few slots: see
 //! `runtime/slots.rs`.
 
+use super::Worker;
 use super::resume::{LeasedRun, resume_leased};
-use super::{Worker, with_lease_timeout};
+use crate::runtime::leases::with_lease_timeout;
 use crate::runtime::paused_time::ClockMonitor;
 use crate::runtime::polling::WakeupPacer;
 use crate::runtime::shared::Shared;
@@ -225,7 +226,7 @@ impl<'a> Claims<'a> {
             after: self.after.clone(),
             limits,
         };
-        let claimed = with_lease_timeout(shared, shared.store.claim_with_entries(claim)).await;
+        let claimed = with_lease_timeout(shared.settings.lease, shared.store.claim_with_entries(claim)).await;
         shared.vitals.observe(Request::Claim, &claimed);
         let ClaimedRuns { runs: claimed, mut first_entries } = claimed.unwrap_or_else(|error| {
             shared.losses.note_outage();

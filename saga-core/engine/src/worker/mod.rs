@@ -30,7 +30,6 @@ use self::parked::ParkedRuns;
 use crate::client::Client;
 use crate::driver::RunDriver;
 use crate::runtime::shared::Shared;
-use saga_store::StoreError;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinHandle;
@@ -97,16 +96,6 @@ pub(super) async fn drive_run(worker: &Worker, driver: Box<RunDriver>, start_key
     if let Some(driver) = driver.drive(&worker.shared).instrument(span).await {
         worker.parked.keep(driver);
     }
-}
-
-/// Limits a lease request to the length of a lease. A later response would be worthless, and may never come.
-async fn with_lease_timeout<T>(
-    shared: &Shared,
-    request: impl Future<Output = Result<T, StoreError>>,
-) -> Result<T, StoreError> {
-    let lease = shared.settings.lease;
-    let timed_out = |_| Err(StoreError::Unavailable(format!("no response within the lease duration, {lease:?}")));
-    tokio::time::timeout(lease, request).await.unwrap_or_else(timed_out)
 }
 
 /// Waits until the worker holds no leases. Returns `false` if `until` passes first.

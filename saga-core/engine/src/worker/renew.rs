@@ -3,8 +3,8 @@
 //! A lease is *unheld* if the store lists it for this worker, but no driver has it. *Paused time* is tokio's test clock
 //! (see `runtime/paused_time.rs`), and is unrelated to paused sagas.
 
-use super::with_lease_timeout;
 use crate::runtime::concurrent::try_join_all;
+use crate::runtime::leases::with_lease_timeout;
 use crate::runtime::shared::Shared;
 use crate::runtime::vitals::Request;
 use crate::storage::codec::{self, LoadError};
@@ -50,9 +50,9 @@ impl Chore {
 
 /// Renews the leases. If that takes more than half a lease, the worker stops taking runs.
 async fn renew(shared: &Shared) -> Result<Vec<Lease>, StoreError> {
-    let mut request =
-        std::pin::pin!(with_lease_timeout(shared, shared.store.renew(&shared.worker, shared.settings.lease)));
-    match tokio::time::timeout(shared.settings.lease / 2, &mut request).await {
+    let lease = shared.settings.lease;
+    let mut request = std::pin::pin!(with_lease_timeout(lease, shared.store.renew(&shared.worker, lease)));
+    match tokio::time::timeout(lease / 2, &mut request).await {
         Ok(result) => result,
         Err(_) => {
             shared.renews.store(false, Ordering::Release);
@@ -191,7 +191,7 @@ async fn release_all(shared: Arc<Shared>, leases: Vec<(RunId, u64)>) {
         let mut releases = Vec::new();
         for (run, fence) in batch {
             // Without the timeout, one request that is never answered would prevent all later releases.
-            releases.push(with_lease_timeout(&shared, release_unheld(&shared, *run, *fence)));
+            releases.push(with_lease_timeout(shared.settings.lease, release_unheld(&shared, *run, *fence)));
         }
         if let Err(error) = try_join_all(releases).await {
             warn_of_outage!(shared.warnings, %error, "could not release a lease; the worker tries again");

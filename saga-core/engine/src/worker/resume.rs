@@ -1,7 +1,7 @@
 //! Loads the runs that the worker has leased, and spawns their drivers.
 
 use super::parked::ParkedRuns;
-use super::{Worker, drive_run, with_lease_timeout};
+use super::{Worker, drive_run};
 use crate::driver::RunDriver;
 use crate::runtime::leases::{HeldLease, LeaseGuard};
 use crate::runtime::shared::Shared;
@@ -163,7 +163,7 @@ async fn load(Worker { shared, parked }: &Worker, run: LeasedRun) -> Option<(Box
         }
         (Some(registered), cached) => {
             let loading = async {
-                with_lease_timeout(shared, shared.losses.verify_after_pause()).await?;
+                shared.losses.verify_after_pause().await?;
                 // If the store has lost commits, another worker may have written other entries in place of the cached
                 // ones. A cached driver is therefore reused only if its last commit is later than the lost period.
                 // Without a recovery, `lost` is `None`, which is less than any `Some`.

@@ -4,8 +4,8 @@
 use super::scheduler::{Context, Spawner, Ticker, warn_if_failed};
 use crate::client::Client;
 use crate::client::error::ClientError;
+use crate::runtime::leases::with_lease_timeout;
 use crate::runtime::shared::Shared;
-use crate::worker::with_lease_timeout;
 use saga_model::recovery::{LostPeriod, PROPAGATION};
 use saga_store::GaugeShare;
 use saga_store::known_server::{self, KnownServer};
@@ -63,7 +63,7 @@ async fn watch_commits(shared: &Shared, mut ticker: Ticker) {
     let mut gauge = GaugeShare::of(metrics::gauge!("saga_recovery_open"));
     gauge.set(shared.losses.open_recovery().is_some());
     while ticker.tick().await {
-        if let Err(error) = with_lease_timeout(shared, shared.losses.verify()).await {
+        if let Err(error) = shared.losses.verify().await {
             debug!(%error, "could not look for lost commits; the worker tries again");
         }
         gauge.set(shared.losses.open_recovery().is_some());
@@ -101,7 +101,7 @@ async fn watch_server(shared: &Shared, mut ticker: Ticker) {
     let mut gauge = GaugeShare::of(metrics::gauge!("saga_server_changed"));
     let mut last = None;
     while ticker.tick().await {
-        match with_lease_timeout(shared, known_server::record(&*shared.store)).await {
+        match with_lease_timeout(shared.settings.lease, known_server::record(&*shared.store)).await {
             // The store cannot identify its server. If the server rejects the query, each further one would add an error
             // to its log.
             Ok(None) if last.is_none() => return,
