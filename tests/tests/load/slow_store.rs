@@ -2,7 +2,7 @@
 
 use super::keyed_limits::sync;
 use super::service::{Service, Site, pass, request};
-use saga_core::store::{RegisterStore, StoreFuture};
+use saga_core::store::{RegisterStore, StoreError, StoreFuture};
 use saga_core::time::seconds;
 use saga_core::{Engine, EngineBuilder, Limit, PlainFailure, Saga, Settings, StepCx, saga, sleep, step};
 use saga_faults::intercept::{InterceptedStore, Interceptor, unavailable};
@@ -266,6 +266,35 @@ async fn search_for_lost_commits_may_outlast_a_lease_if_each_read_is_answered() 
     // The read of the recovery takes 13 seconds, and that of the run 3 more.
     database.register_millis.store(10_000, SeqCst);
     database.pool_millis.store(3_000, SeqCst);
+    wait_until!(site.service.total() == 1, seconds = 60);
+}
+
+/// A database whose primary is replaced between the two reads of each search for lost commits.
+#[derive(Default)]
+struct StalePrimary {
+    is_over: AtomicBool,
+}
+
+impl Interceptor for StalePrimary {
+    fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
+        Box::pin(async move {
+            if matches!(name, "run" | "runs_by_id") && !self.is_over.load(SeqCst) {
+                return Err(StoreError::Replaced("only a stale primary answers".to_owned()));
+            }
+            Ok(())
+        })
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn run_waits_while_a_stale_primary_hides_whether_commits_are_lost() {
+    let (site, database) = (Site::new(), Arc::new(StalePrimary::default()));
+    let store = Arc::new(InterceptedStore::new(site.store.clone(), database.clone()));
+    let engine = Engine::builder(store, site.service.clone()).saga::<unlimited_later>().start().await.unwrap();
+    engine.start(unlimited_later()).await.unwrap();
+    pass(60).await;
+    assert_eq!(site.service.total(), 0);
+    database.is_over.store(true, SeqCst);
     wait_until!(site.service.total() == 1, seconds = 60);
 }
 

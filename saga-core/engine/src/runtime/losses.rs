@@ -282,7 +282,7 @@ impl Losses {
         for batch in runs.chunks(READ_BATCH) {
             match self.timed(store.runs_by_id(batch.to_vec())).await {
                 Ok(rows) => lengths.extend(rows.into_iter().map(|row| (row.run, row.length))),
-                Err(error @ StoreError::Unavailable(_)) => return Err(error),
+                Err(error) if is_outage(&error) => return Err(error),
                 // One unreadable row can fail the whole batch, so `evidence_of_loss` reads each by itself.
                 Err(_) => {}
             }
@@ -318,6 +318,11 @@ impl Losses {
     }
 }
 
+/// Returns whether a read has failed because no current server answers. It then says nothing about a commit.
+fn is_outage(error: &StoreError) -> bool {
+    matches!(error, StoreError::Unavailable(_) | StoreError::Replaced(_))
+}
+
 /// Returns a description of the loss if the store no longer has this commit.
 async fn evidence_of_loss(store: &dyn Store, commit: &Commit, had_outage: bool) -> Result<Option<String>, StoreError> {
     let Commit { run, length, at, is_last } = *commit;
@@ -326,7 +331,7 @@ async fn evidence_of_loss(store: &dyn Store, commit: &Commit, had_outage: bool) 
     let found = match store.run(run).await {
         Ok(Some(row)) if row.length < length => row.length,
         Ok(None) if is_absence_suspect && store.now().await? < at.plus(MIN_RETENTION) => 0,
-        Err(error @ StoreError::Unavailable(_)) => return Err(error),
+        Err(error) if is_outage(&error) => return Err(error),
         // An unreadable row must not keep the worker from other runs.
         _ => return Ok(None),
     };
