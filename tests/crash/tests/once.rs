@@ -133,8 +133,12 @@ impl Operator {
     }
 
     async fn sweep(&mut self) -> &[RunId] {
-        for run in std::mem::take(&mut self.open) {
-            let row = self.client.store().run(run).await.unwrap().unwrap();
+        // A read for each run would take a whole processor from the workers, whose leases are short.
+        let rows = self.client.store().runs_by_id(self.open.clone()).await.unwrap();
+        assert_eq!(rows.len(), self.open.len());
+        self.open.clear();
+        for row in rows {
+            let run = row.run;
             self.completed += usize::from(row.state == State::Completed);
             let is_paid = row.why.is_some_and(|why| why.contains("holds the claim"));
             if row.state.is_terminal() || is_paid && row.quarantined.is_none() {
