@@ -11,7 +11,13 @@ use saga_model::journal::Phase;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Lists the skipped features that apply to the saga. `occurred` counts the events that occurred, by name.
-pub(crate) fn skipped(sagas: &SagaSet, setup: &Setup, occurred: &BTreeMap<&str, usize>) -> Vec<&'static str> {
+/// `unchecked` names the steps that were undone, but whose checks no second run has called.
+pub(crate) fn skipped(
+    sagas: &SagaSet,
+    setup: &Setup,
+    occurred: &BTreeMap<&str, usize>,
+    unchecked: &BTreeSet<String>,
+) -> Vec<&'static str> {
     let any_saga = |has: &dyn Fn(&Declarations) -> bool| sagas.declarations.iter().any(has);
 
     // What the sagas use.
@@ -60,6 +66,7 @@ pub(crate) fn skipped(sagas: &SagaSet, setup: &Setup, occurred: &BTreeMap<&str, 
         ("archiving", has_more_runs && !is_covered("archive")),
         ("signals that the test does not send", lacks_a_signal),
         ("faults in single requests", setup.real_env.is_some() && !setup.executed.has_proxied_request()),
+        ("checks that no second run reaches", !unchecked.is_empty()),
     ];
     features.into_iter().filter(|(_, is_skipped)| *is_skipped).map(|(feature, _)| feature).collect()
 }

@@ -36,7 +36,7 @@ const BATCH: usize = 64;
 #[derive(Default)]
 struct Reached {
     tried: BTreeSet<StepPath>,
-    /// The names of the steps that the search has undone.
+    /// The names of the steps that a schedule has undone.
     undone: BTreeSet<String>,
     /// Those of them whose checks a second run has called.
     checked: BTreeSet<String>,
@@ -115,7 +115,7 @@ impl Simulation {
                 self.compare_stores(self.execute(&Schedule::default(), strategy, known), Mode::CURRENT)
             });
             for execution in executions {
-                reached.tried.extend(&execution.tried);
+                self.note_reached(&execution, reached)?;
                 self.note_excused(summary, &execution);
                 let states = execution.visited.iter().map(|visited| visited.state);
                 new_states.extend(states.filter(|state| !search.known.has(*state, Budget::default())));
@@ -131,10 +131,9 @@ impl Simulation {
         let all = family.values().copied().flat_map(Definition::steps);
         let missing = all.filter(|step| !reached.tried.contains(&step.function()) && !family.contains_key(step.name));
         summary.never_ran = BTreeSet::from_iter(missing.map(|step| step.name)).into_iter().collect();
-        summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
-        if reached.undone.difference(&reached.checked).any(|step| self.runs_own_check(step)) {
-            summary.skipped.push("checks that no second run reaches");
-        }
+        let mut unchecked = &reached.undone - &reached.checked;
+        unchecked.retain(|step| self.runs_own_check(step));
+        summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events, &unchecked);
         coverage::list_untested(&self.sagas, &self.setup, summary);
     }
 
@@ -163,8 +162,7 @@ impl Simulation {
                 self.execute_on(None, chooser)
             });
             for (candidate, execution) in batch.iter().zip(executions) {
-                reached.tried.extend(&execution.tried);
-                self.try_second_run(&execution, reached)?;
+                self.note_reached(&execution, reached)?;
                 self.note_excused(summary, &execution);
                 count_events(summary, &execution);
                 let end = || evaluate(&execution, || self.text_of(Mode::CURRENT, &execution));
@@ -194,6 +192,12 @@ impl Simulation {
         summary.played_with_free_fault = separate.played;
         summary.excused = separate.excused;
         Ok(())
+    }
+
+    /// Records what an execution has reached, whether the search or a random schedule has chosen it.
+    fn note_reached(&self, execution: &Execution, reached: &mut Reached) -> Result<(), Box<Counterexample>> {
+        reached.tried.extend(&execution.tried);
+        self.try_second_run(execution, reached)
     }
 
     /// Repeats an execution with a second run, if it is the first to undo a step that has a check of the user's. Earlier
@@ -274,7 +278,7 @@ impl Simulation {
         let execution = self.play(&schedule, mode);
         let points = execution.visited.len();
         count_schedule(&mut summary, &execution, || mode.format(&schedule))?;
-        summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
+        summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events, &BTreeSet::new());
         coverage::list_untested(&self.sagas, &self.setup, &mut summary);
         // A choice that is never reached tests nothing. Either the saga has changed, or the choice's index is wrong.
         match schedule.0.iter().find(|(point, _)| *point >= points) {

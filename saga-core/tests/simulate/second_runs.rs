@@ -117,6 +117,15 @@ fn a_check_by_order_is_reported_with_its_place_and_a_schedule() {
 }
 
 #[test]
+fn a_check_by_order_is_reported_if_only_random_schedules_undo_its_step() {
+    let at_random = |lookup| with_fake(order_7, lookup).faults(0).walks(200, 1);
+    let found = at_random(Lookup::Any).run().unwrap_err();
+    assert_finds_the_refunded_payment(&found);
+    assert_eq!(at_random(Lookup::Any).replay(&found.schedule).unwrap_err().fault, found.fault);
+    at_random(Lookup::ByReference).prove();
+}
+
+#[test]
 fn a_check_by_reference_passes() {
     let summary = with_fake(order_7, Lookup::ByReference).prove();
     assert!(!summary.skipped.contains(&UNREACHED), "{summary}");
