@@ -7,7 +7,7 @@ use crate::support::Server;
 use saga_core::decide::State;
 use saga_core::journal::{Decision, QUARANTINE_REVIEW, Reason};
 use saga_core::store::{Page, Store};
-use saga_core::time::millis;
+use saga_core::time::{millis, seconds};
 use saga_core::{Client, Engine, PlainFailure, RunId, Saga, StepCx, StepOutput, UndoCx, saga, step};
 use saga_crash::store::Address;
 use saga_faults::kills::{WORKER_STORE, WorkerProcess, short_leases};
@@ -58,8 +58,11 @@ async fn open(address: &str) -> Arc<dyn Store> {
 #[ignore = "the worker process of the other tests"]
 async fn worker() {
     let Ok(address) = std::env::var(WORKER_STORE) else { return };
-    let _engine =
-        Engine::builder(open(&address).await, ()).saga::<pay>().settings(short_leases()).start().await.unwrap();
+    // Hundreds of runs wake together. On a busy machine, a shorter lease expires although its worker is alive, and the
+    // workers then only take runs from each other.
+    let mut settings = short_leases();
+    settings.lease = seconds(3);
+    let _engine = Engine::builder(open(&address).await, ()).saga::<pay>().settings(settings).start().await.unwrap();
     std::future::pending::<()>().await;
 }
 
