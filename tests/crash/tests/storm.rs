@@ -199,10 +199,11 @@ async fn storm(mut fixture: Fixture, worker_count: usize, crashes: u32) {
         let outcome = final_outcome(&client, run.run, remaining).await;
         if let Some(violation) = run.check(&outcome, &ledger).unwrap() {
             failures.push(format!(
-                "{} {} refuse={}: {violation}\n{}",
+                "{} {} refuse={}: {violation}\n    {:?}\n{}",
                 run.run,
                 run.class,
                 run.refuse,
+                client.store().run(run.run).await.unwrap(),
                 journal(&client, run.run).await
             ));
         }
